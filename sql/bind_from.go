@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
@@ -289,7 +290,7 @@ func (b *binder) unite(parts []*relation, outer *scope) *relation {
 			lists[i] = inOrderOf(first, lists[i])
 		}
 		if !slices.EqualFunc(first, lists[i], func(a, b column) bool { return (a.open == nil) == (b.open == nil) }) {
-			b.fail(syntax.ErrorAt(part.block.pos, syntax.Plural(len(first), "column")+", as in the first SELECT", "the queries of a UNION, INTERSECT or EXCEPT have different columns"))
+			b.fail(syntax.ErrorAt(part.block.pos, plural.Count(len(first), "column")+", as in the first SELECT", "the queries of a UNION, INTERSECT or EXCEPT have different columns"))
 			return r
 		}
 	}

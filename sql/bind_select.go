@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
@@ -356,7 +357,7 @@ func (b *binder) subquery(x *syntax.Call, sc *scope) syntax.Expr {
 			b.distinct(r)
 		}
 	case len(columns) != wanted || slices.ContainsFunc(columns, func(c column) bool { return c.open != nil }):
-		return b.fail(syntax.ErrorAt(x.Pos, "", "the subquery must select exactly %s", syntax.Plural(wanted, "column")))
+		return b.fail(syntax.ErrorAt(x.Pos, "", "the subquery must select exactly %s", plural.Count(wanted, "column")))
 	case x.Name == syntax.ArraySubquery:
 		r.columns = columns
 		last = b.collectRows(r)

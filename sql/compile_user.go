@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/internal/spelling"
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
@@ -204,7 +205,7 @@ func (c *compiler) userAggregate(x *syntax.Call, f *UserFunction) (code, error) 
 		return code{}, err
 	}
 	if len(x.Args) != 1 {
-		return code{}, syntax.ErrorAt(x.Pos, "1 argument; to pass several values, select them in a step and pass the name of the step", "%s is called with %s", f, syntax.Plural(len(x.Args), "argument"))
+		return code{}, syntax.ErrorAt(x.Pos, "1 argument; to pass several values, select them in a step and pass the name of the step", "%s is called with %s", f, plural.Count(len(x.Args), "argument"))
 	}
 	arg, err := c.timedArgument(x)
 	if err != nil {

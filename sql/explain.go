@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
@@ -177,7 +178,7 @@ func describeWindow(w *windows.Window) string {
 		return "snapshot: all records with the same timestamp"
 	}
 	if w.MonthOffset != 0 {
-		kind += " offset " + syntax.Plural(w.MonthOffset, "month")
+		kind += " offset " + plural.Count(w.MonthOffset, "month")
 	}
 	if w.Offset != 0 {
 		kind += " offset " + spanText(w.Offset)
@@ -194,7 +195,7 @@ func describeSlices(w *windows.Window) string {
 	case w.Hop > w.Size:
 		return "one slice of " + spanText(w.Size) + " every " + spanText(w.Hop) + "; records in the gaps belong to no window"
 	case r == 0:
-		return "records are aggregated in slices of " + spanText(w.Hop) + ", " + syntax.Plural(int(w.Size/w.Hop), "slice") + " per window"
+		return "records are aggregated in slices of " + spanText(w.Hop) + ", " + plural.Count(int(w.Size/w.Hop), "slice") + " per window"
 	}
 	return "records are aggregated in alternating slices of " + spanText(r) + " and " + spanText(w.Hop-r)
 }
@@ -203,7 +204,7 @@ func describeSlices(w *windows.Window) string {
 func spanText(t windows.Tick) string {
 	for _, u := range []syntax.Unit{syntax.UnitDay, syntax.UnitHour, syntax.UnitMinute, syntax.UnitSecond, syntax.UnitMillisecond, syntax.UnitMicrosecond} {
 		if f := u.Fixed(); t != 0 && t%f == 0 {
-			return syntax.Plural(int(t/f), u.String())
+			return plural.Count(int(t/f), u.String())
 		}
 	}
 	return decimal(int(t)) + "00 nanoseconds"

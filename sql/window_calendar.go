@@ -3,6 +3,7 @@ package sql
 import (
 	"cmp"
 
+	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/timezone"
@@ -51,7 +52,7 @@ func windowSize(w *syntax.WindowDef) (size windows.Tick, months int, err error) 
 	months = n * s.Unit.Months()
 	size = cmp.Or(windows.MonthsSize(months), windows.Tick(n)*s.Unit.Fixed())
 	if size > windows.MonthsSize(12*maxYears) {
-		return 0, 0, syntax.ErrorAt(s.Pos, "at most "+syntax.Plural(maxYears, "year"), "the duration %s is too long", s.Text("Duration"))
+		return 0, 0, syntax.ErrorAt(s.Pos, "at most "+plural.Count(maxYears, "year"), "the duration %s is too long", s.Text("Duration"))
 	}
 	return size, months, nil
 }
@@ -96,7 +97,7 @@ func sizeText(w *windows.Window) string {
 	case w.Months == 0:
 		return spanText(w.Size)
 	case w.Months%12 == 0:
-		return syntax.Plural(w.Months/12, "year")
+		return plural.Count(w.Months/12, "year")
 	}
-	return syntax.Plural(w.Months, "month")
+	return plural.Count(w.Months, "month")
 }

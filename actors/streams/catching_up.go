@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/sql"
@@ -226,6 +227,6 @@ func (rn *Runner) explainCourse(ctx context.Context, w *pipelines.Why, s *Status
 		w.Text += fmt.Sprintf("The previous query writes this window, because the pipeline was changed with the switch time %s.\n", h.At)
 	}
 	if s.State == StateCatchingUp {
-		w.Text += fmt.Sprintf("The pipeline is catching up: %d%% is done, and %s are left.\n", s.CatchUp.Percent(), plural(s.CatchUp.Left, "offset"))
+		w.Text += fmt.Sprintf("The pipeline is catching up: %d%% is done, and %s are left.\n", s.CatchUp.Percent(), plural.Count(s.CatchUp.Left, "offset"))
 	}
 }

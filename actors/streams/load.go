@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/internal/plural"
 )
 
 // loadMeter finds the pipelines that slow down the other pipelines of a core.
@@ -121,5 +122,5 @@ func (s *Status) slowsText() string {
 		return ""
 	}
 	return fmt.Sprintf("this pipeline slows the other pipelines that read %s, because it takes up to %d%% of the processing time on %s; "+
-		"%s, or let it read a separate topic", strings.Join(slices.Compact(topics), " and "), percent, plural(partitions, "partition"), advice)
+		"%s, or let it read a separate topic", strings.Join(slices.Compact(topics), " and "), percent, plural.Count(partitions, "partition"), advice)
 }

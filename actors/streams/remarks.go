@@ -10,6 +10,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/internal/spelling"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sql"
@@ -149,7 +150,7 @@ func (s *Status) RecordRemarks() (list []string) {
 		list = append(list, s.Upgrade)
 	}
 	if strays > 0 {
-		list = append(list, strayText(plural(strays, "record"), strings.Join(s.Sources, ", "), s.Definition.EnsureDefaults().Key, compared > 0))
+		list = append(list, strayText(plural.Count(strays, "record"), strings.Join(s.Sources, ", "), s.Definition.EnsureDefaults().Key, compared > 0))
 	}
 	if compared == 0 && uncompared >= minUncompared {
 		list = append(list, fmt.Sprintf("DEDUPLICATE BY has no effect, because all %d records have a NULL among its values; "+
@@ -157,21 +158,14 @@ func (s *Status) RecordRemarks() (list []string) {
 	}
 	if unnamed > 0 {
 		list = append(list, fmt.Sprintf("in %s, the name is the number of the alias, because the pipeline has no birth message that defines the alias; "+
-			"restart the Sparkplug edge node or request a rebirth", plural(unnamed, "metric")))
+			"restart the Sparkplug edge node or request a rebirth", plural.Count(unnamed, "metric")))
 	}
 	if births > 0 {
-		list = append(list, fmt.Sprintf("the names of %s were dropped, because they exceeded a limit in docs/reference/sparkplug.md", plural(births, "Sparkplug birth message")))
+		list = append(list, fmt.Sprintf("the names of %s were dropped, because they exceeded a limit in docs/reference/sparkplug.md", plural.Count(births, "Sparkplug birth message")))
 	}
 	if others > 0 {
 		list = append(list, fmt.Sprintf("in %s, the deviceId in the payload differs from the device that sent the message; the column deviceId is the sender, so write payload.deviceId to read the payload field",
-			plural(others, "record")))
+			plural.Count(others, "record")))
 	}
 	return list
-}
-
-func plural(n int64, what string) string {
-	if n == 1 {
-		return "1 " + what
-	}
-	return fmt.Sprintf("%d %ss", n, what)
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/persistence/recovery"
 )
 
@@ -125,10 +126,10 @@ func (s *Status) skippedText() string {
 	}
 	var parts []string
 	if records > 0 {
-		parts = append(parts, plural(records, "record"))
+		parts = append(parts, plural.Count(records, "record"))
 	}
 	if partials > 0 {
-		parts = append(parts, plural(partials, "partial result")+" (each summarizes the records of one group in one partition for part of a window)")
+		parts = append(parts, plural.Count(partials, "partial result")+" (each summarizes the records of one group in one partition for part of a window)")
 	}
 	if len(parts) == 0 {
 		return ""

@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/internal/fanout"
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/sql"
 )
 
@@ -223,5 +224,5 @@ func (rn *Runner) startInTopic(ctx context.Context, s *Status, topic string) (ki
 		return StartOldest, "starts at the oldest record of topic " + topic
 	}
 	return StartPosition, fmt.Sprintf("starts at the position that earlier pipelines have reached in topic %s, %s after its oldest record; earlier records are not read",
-		topic, plural(ahead, "offset"))
+		topic, plural.Count(ahead, "offset"))
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/trial"
 	"github.com/gemello/gemello/actors/partition/twinhistory"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
 )
@@ -82,7 +83,7 @@ func (rn *Runner) addTwins(ctx context.Context, o *trial.Options) ([]pipeline.Wa
 		return nil, nil
 	}
 	return []pipeline.Warning{{Kind: pipeline.SourceWarning, Message: fmt.Sprintf(
-		"the dry run uses the current twins for %s, because the hub keeps earlier twins only while a pipeline reads twins", plural(int64(len(uncovered)), "message"),
+		"the dry run uses the current twins for %s, because the hub keeps earlier twins only while a pipeline reads twins", plural.Count(int64(len(uncovered)), "message"),
 	)}}, rn.findCurrentTwins(ctx, t, uncovered)
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
@@ -47,7 +48,7 @@ func (rn *Runner) findRow(ctx context.Context, w *pipelines.Why, q *sql.Query, s
 	case w.Row != nil:
 		text := "The window produced a row"
 		if w.Row.Records > 0 {
-			text += " from " + plural(w.Row.Records, "record")
+			text += " from " + plural.Count(w.Row.Records, "record")
 		}
 		w.Text = fmt.Sprintf("%s: topic %s, partition %d, offset %d.\n", text, topic, w.Row.Partition, w.Row.Offset) + w.Text
 	case err != nil:

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/actors/partition/trial"
+	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/internal/printable"
 )
 
@@ -37,7 +38,7 @@ func (o *Outcome) Print(w io.Writer) error {
 			o.difference(&b, &o.Differences[i])
 		}
 		if want := o.Case.Refused; want != nil && *want != o.Refused() {
-			fmt.Fprintf(&b, "  %s rejected, expected %d\n", count(o.Refused(), "record"), *want)
+			fmt.Fprintf(&b, "  %s rejected, expected %d\n", plural.Count(o.Refused(), "record"), *want)
 		}
 		o.putAside(&b, "rejected", o.Result.Refused)
 		late := "sent to the late topic by a time policy"
@@ -58,7 +59,7 @@ func (o *Outcome) Print(w io.Writer) error {
 			fmt.Fprintf(&b, "ran, but has no expected output to compare: %s\n", o.Case)
 		}
 		if n := o.Refused(); n > 0 && o.Case.Refused == nil {
-			fmt.Fprintf(&b, "passed with %s rejected: %s\n", count(n, "record"), o.Case)
+			fmt.Fprintf(&b, "passed with %s rejected: %s\n", plural.Count(n, "record"), o.Case)
 			o.putAside(&b, "rejected", o.Result.Refused)
 		}
 	}
@@ -92,7 +93,7 @@ func (o *Outcome) difference(b *bytes.Buffer, d *Difference) {
 		return
 	}
 	missing, unexpected := d.Rows()
-	fmt.Fprintf(b, "  %s: %s missing (-), %s unexpected (+)\n", d.Output, count(missing, "row"), count(unexpected, "row"))
+	fmt.Fprintf(b, "  %s: %s missing (-), %s unexpected (+)\n", d.Output, plural.Count(missing, "row"), plural.Count(unexpected, "row"))
 	explained := 0
 	why := func(row []byte) {
 		if explained == maxShownWhy || d.Output == finalState {
@@ -177,11 +178,4 @@ func shown(row []byte) string {
 		return strings.ToValidUTF8(string(row[:maxShownRow]), "") + "…"
 	}
 	return string(row)
-}
-
-func count(n int, what string) string {
-	if n == 1 {
-		return "1 " + what
-	}
-	return fmt.Sprintf("%d %ss", n, what)
 }

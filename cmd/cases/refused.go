@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/partition/trial"
+	"github.com/gemello/gemello/internal/plural"
 )
 
 // origin says where the records of a source are written.
@@ -109,6 +110,6 @@ func (o *Outcome) unread(r *trial.Refusal) error {
 	}
 	return errors.Join(
 		fmt.Errorf("input %s: %s: %s: %s", r.Source, o.place(r), r.Reason, cause),
-		fmt.Errorf(`%s rejected; fix the input, or, if the rejection is intended, add "refused: %d" to the test case or use --allow-refused`, count(n, "record"), n),
+		fmt.Errorf(`%s rejected; fix the input, or, if the rejection is intended, add "refused: %d" to the test case or use --allow-refused`, plural.Count(n, "record"), n),
 	)
 }

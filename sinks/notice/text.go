@@ -14,6 +14,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/internal/printable"
 )
 
@@ -45,7 +46,7 @@ func (n *Notice) Headline() string {
 	groups := n.byUrgency()
 	rules := clip(groups[0].rule, maxName)
 	if others := n.countRules() - 1; others > 0 {
-		rules += " and " + counted(others, "other rule")
+		rules += " and " + plural.Count(others, "other rule")
 	}
 	byState, rest := map[alarm.State]int{}, n.Total
 	for _, g := range groups {
@@ -55,14 +56,14 @@ func (n *Notice) Headline() string {
 	for _, state := range shownStates() {
 		switch count := byState[state]; {
 		case count > 0 && counts == nil:
-			counts = append(counts, counted(count, "alarm")+" "+string(state))
+			counts = append(counts, plural.Count(count, "alarm")+" "+string(state))
 		case count > 0:
 			counts = append(counts, fmt.Sprintf("%d %s", count, state))
 		}
 		rest -= byState[state]
 	}
 	if rest > 0 {
-		counts = append(counts, counted(rest, "other change"))
+		counts = append(counts, plural.Count(rest, "other change"))
 	}
 	headline := fmt.Sprintf("%s %s: %s", n.tag(), rules, strings.Join(counts, ", "))
 	if !slices.ContainsFunc(groups, func(g *group) bool { return !g.flapping }) {
@@ -216,7 +217,7 @@ func (t *text) summarize(n *Notice) {
 	for i, g := range groups {
 		flapping := map[bool]string{true: " (flapping)"}[g.flapping]
 		if !t.linef("[%s] %s: %d %s%s", clip(string(g.first.Severity), maxName), clip(g.rule, maxName), g.count, clip(string(g.state), maxName), flapping) {
-			fmt.Fprintf(t, "... and %s\n", counted(len(groups)-i, "more count"))
+			fmt.Fprintf(t, "... and %s\n", plural.Count(len(groups)-i, "more count"))
 			break
 		}
 		for _, line := range []string{t.Conditions[g.rule], g.first.Description} {
@@ -338,11 +339,4 @@ func clip(text string, limit int) string {
 		limit--
 	}
 	return text[:limit] + "..."
-}
-
-func counted(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/syntax"
 )
@@ -57,7 +58,7 @@ func (e *explanation) stage(s *sql.Stage, indent string) {
 func (e *explanation) queries(s *sql.Stage, indent string) {
 	out, leaves := s.Queries[0], sql.Leaves(s.Queries)
 	if out.Top < all {
-		e.say(indent, "Keep the first %s", syntax.Plural(int(out.Top), "row"))
+		e.say(indent, "Keep the first %s", plural.Count(int(out.Top), "row"))
 	}
 	report := e.reports[out]
 	if report != nil && report.hasStretches {
@@ -99,7 +100,7 @@ func (e *explanation) report(s *scanReport, indent string) {
 		e.say(indent, "Files: %d", len(s.files))
 	}
 	if n := len(s.plainFiles); n > 0 {
-		e.say(indent, "Parsed row by row: %s without columns", syntax.Plural(n, "file"))
+		e.say(indent, "Parsed row by row: %s without columns", plural.Count(n, "file"))
 	}
 	if s.logParts > 0 {
 		e.say(indent, "Parsed row by row: the records that are only in the log")

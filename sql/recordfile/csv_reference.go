@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/internal/csvrows"
+	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/sql/pipeline"
 )
 
@@ -259,7 +260,7 @@ func warningsOf(columns []referenceColumn) (list []csvrows.Error) {
 		if c := &columns[i]; c.doubtful > 0 && len(list) < maxWarnings {
 			text := c.warning.text
 			if c.doubtful > 1 {
-				text += " (the column has " + count(c.doubtful-1, "more doubtful cell") + ")"
+				text += " (the column has " + plural.Count(c.doubtful-1, "more doubtful cell") + ")"
 			}
 			list = append(list, csvrows.Error{Line: c.warning.line, Cause: text})
 		}

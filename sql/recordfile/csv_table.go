@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/internal/csvrows"
+	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/sql/pipeline"
 )
 
@@ -243,11 +244,11 @@ func (t *table) eachRow(visit func(*csvrows.Row) error) error {
 func (t *table) fits(r *csvrows.Row) error {
 	if len(r.Cells) < len(t.columns) {
 		return errorInLine(r.Line, "the row has %s with %q between them, but the header in line %d has %s; add a delimiter for each empty value",
-			count(len(r.Cells), "value"), t.delimiter, t.header.Line, count(len(t.columns), "name"))
+			plural.Count(len(r.Cells), "value"), t.delimiter, t.header.Line, plural.Count(len(t.columns), "name"))
 	}
 	if r.Width() > len(t.columns) {
 		return errorInLine(r.Line, "the row has %s with %q between them, but the header in line %d has %s; remove any title above the header, and put values that contain the delimiter in quotation marks",
-			count(r.Width(), "value"), t.delimiter, t.header.Line, count(len(t.columns), "name"))
+			plural.Count(r.Width(), "value"), t.delimiter, t.header.Line, plural.Count(len(t.columns), "name"))
 	}
 	for i := range t.columns {
 		if t.columns[i].member == nil && r.Cells[i].Text != "" {

@@ -130,10 +130,3 @@ func Quote(text string) []byte {
 	}
 	return b
 }
-
-func count(n int, what string) string {
-	if n == 1 {
-		return "1 " + what
-	}
-	return fmt.Sprintf("%d %ss", n, what)
-}

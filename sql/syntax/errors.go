@@ -3,6 +3,8 @@ package syntax
 import (
 	"fmt"
 	"strconv"
+
+	"github.com/gemello/gemello/internal/plural"
 )
 
 // Pos is a place in the text of a query. Line and Column count from 1; Column
@@ -54,16 +56,9 @@ func CheckArgs(x *Call, name string, least, most int) error {
 	case n >= least && (most < 0 || n <= most):
 		return nil
 	case least == most:
-		return ErrorAt(x.Pos, Plural(least, "argument"), "%s is called with %s", name, Plural(n, "argument"))
+		return ErrorAt(x.Pos, plural.Count(least, "argument"), "%s is called with %s", name, plural.Count(n, "argument"))
 	case most < 0:
-		return ErrorAt(x.Pos, "at least "+Plural(least, "argument"), "%s is called with %s", name, Plural(n, "argument"))
+		return ErrorAt(x.Pos, "at least "+plural.Count(least, "argument"), "%s is called with %s", name, plural.Count(n, "argument"))
 	}
-	return ErrorAt(x.Pos, strconv.Itoa(least)+" to "+Plural(most, "argument"), "%s is called with %s", name, Plural(n, "argument"))
-}
-
-func Plural(n int, word string) string {
-	if n == 1 {
-		return "1 " + word
-	}
-	return strconv.Itoa(n) + " " + word + "s"
+	return ErrorAt(x.Pos, strconv.Itoa(least)+" to "+plural.Count(most, "argument"), "%s is called with %s", name, plural.Count(n, "argument"))
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/features/alarms/alarmapi"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/internal/printable"
 )
 
@@ -120,7 +121,7 @@ func sendAcknowledgement(ctx context.Context, c *cli.AdminClient, in *alarmapi.A
 	if in.All {
 		var out alarmapi.Acknowledged
 		err = c.Call(ctx, http.MethodPost, "/alarms/acknowledge", nil, nil, in, &out)
-		return out, fmt.Sprintf("acknowledged %s of %s\n", cli.Plural(out.Count, "alarm"), in.Rule), err
+		return out, fmt.Sprintf("acknowledged %s of %s\n", plural.Count(out.Count, "alarm"), in.Rule), err
 	}
 	var out alarm.Alarm
 	err = c.Call(ctx, http.MethodPost, "/alarms/acknowledge", nil, nil, in, &out)

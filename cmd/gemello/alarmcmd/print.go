@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/features/alarms/alarmapi"
 	"github.com/gemello/gemello/features/alarms/rules"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/internal/printable"
 )
 
@@ -85,7 +86,7 @@ func printAlarmRules(a *cli.App, list []alarmapi.RuleStatus) error {
 			fmt.Fprintf(&notes, "%s: muted until %s\n", r.Name, alarmTime(r.MutedUntil))
 		}
 		if r.Flapping > 0 {
-			fmt.Fprintf(&notes, "%s: %s flapping; add --for, or a --clear condition with a margin\n", r.Name, cli.Plural(r.Flapping, "alarm"))
+			fmt.Fprintf(&notes, "%s: %s flapping; add --for, or a --clear condition with a margin\n", r.Name, plural.Count(r.Flapping, "alarm"))
 		}
 		if c := r.Coverage; c != nil && c.Lost > 0 && !c.Blind {
 			fmt.Fprintf(&notes, "%s: usable values from %s; lost: %s\n", r.Name, describeCoverage(r), printable.Text(c.DescribeLost(3)))
@@ -122,7 +123,7 @@ func describeCoverage(r *alarmapi.RuleStatus) string {
 	if !r.PerDevice() {
 		noun = "key"
 	}
-	text := fmt.Sprintf("%d of %s", c.Usable, cli.Plural(c.Devices, noun))
+	text := fmt.Sprintf("%d of %s", c.Usable, plural.Count(c.Devices, noun))
 	if c.Partial {
 		text += " (not all are counted)"
 	}

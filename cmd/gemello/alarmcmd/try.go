@@ -17,6 +17,7 @@ import (
 	"github.com/gemello/gemello/features/alarms/tryout"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/pastsql"
+	"github.com/gemello/gemello/internal/plural"
 )
 
 func newAlarmTryCmd(a *cli.App) *cobra.Command {
@@ -130,7 +131,7 @@ func printTriedRule(a *cli.App, out *tryout.Response) error {
 		b.WriteByte('\n')
 	}
 	fmt.Fprintf(&b, "%d raised, %d cleared, %d still active (%s from %s to %s)\n",
-		out.Raised, out.Cleared, out.Active, cli.Plural(out.Records, "record"), alarmTime(out.From), alarmTime(out.To))
+		out.Raised, out.Cleared, out.Active, plural.Count(out.Records, "record"), alarmTime(out.From), alarmTime(out.To))
 	_, err := fmt.Fprint(a.Stdout, b.String())
 	return err
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/features/delivery/sinkapi"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
+	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/internal/printable"
 )
 
@@ -139,7 +140,7 @@ func (f *AdminFlags) DeleteEach(noun string, ids []string, path func(id string) 
 		if f.JSON {
 			return f.PrintJSON(map[string]any{"deleted": ids})
 		}
-		_, err := fmt.Fprintf(f.App.Stdout, "deleted %s\n", Plural(len(ids), noun))
+		_, err := fmt.Fprintf(f.App.Stdout, "deleted %s\n", plural.Count(len(ids), noun))
 		return err
 	})
 }

@@ -35,14 +35,6 @@ func VisibleArgs(args []any) []any {
 	return shown
 }
 
-// Plural returns a number with a noun whose plural ends in s: "1 device", "2 devices".
-func Plural[N int | int64](n N, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
-}
-
 // UnlessEmpty formats a value, or returns "" if the value is empty.
 func UnlessEmpty(format, value string) string {
 	if value == "" {

@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/pastsql"
+	"github.com/gemello/gemello/internal/plural"
 )
 
 func addPastFlags(cmd *cobra.Command, formats string) *cli.PastFlags {
@@ -56,7 +57,7 @@ func newHistoryCmd(a *cli.App) *cobra.Command {
 		}
 		d := cli.Download{
 			Method: "GET", Path: "/devices/" + url.PathEscape(args[0]) + "/history", Query: url.Values{},
-			Format: format, Output: p.Output, Name: args[0], Describe: func(n int64) string { return cli.Plural(n, "message") + " of device " + args[0] },
+			Format: format, Output: p.Output, Name: args[0], Describe: func(n int64) string { return plural.Count(n, "message") + " of device " + args[0] },
 		}
 		for name, value := range map[string]string{"format": format, "from": p.From, "to": p.To, "by": p.By, "module": *module} {
 			if value != "" {

@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/history/editapi"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/plural"
 )
 
 // NewHistoryCmds returns the command that prints a device's history, with the subcommands that change it.
@@ -132,7 +133,7 @@ func newUndoImportCmd(a *cli.App) *cobra.Command {
 			for _, w := range out.Warnings {
 				fmt.Fprintln(f.App.Stderr, "warning:", w)
 			}
-			fmt.Fprintf(a.Stdout, "removed %s of import %s\n", cli.Plural(out.Removed, "reading"), args[0])
+			fmt.Fprintf(a.Stdout, "removed %s of import %s\n", plural.Count(out.Removed, "reading"), args[0])
 			return nil
 		})
 	}

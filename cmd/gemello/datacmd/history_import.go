@@ -23,6 +23,7 @@ import (
 	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/internal/printable"
 	"github.com/gemello/gemello/windows/timezone"
 )
@@ -184,7 +185,7 @@ func printImport(f *cli.AdminFlags, r *historyImport, dryRun bool) error {
 	for _, w := range r.Warnings {
 		fmt.Fprintln(f.App.Stderr, "warning:", printable.Text(w))
 	}
-	what := fmt.Sprintf("%s of %s, from %s to %s", cli.Plural(r.Readings, "reading"), cli.Plural(r.Devices, "device"), r.From.Format(time.RFC3339), r.To.Format(time.RFC3339))
+	what := fmt.Sprintf("%s of %s, from %s to %s", plural.Count(r.Readings, "reading"), plural.Count(r.Devices, "device"), r.From.Format(time.RFC3339), r.To.Format(time.RFC3339))
 	switch {
 	case dryRun:
 		for _, e := range r.Examples {

@@ -24,6 +24,7 @@ import (
 	"github.com/gemello/gemello/features/history/editapi"
 	"github.com/gemello/gemello/features/history/importfile"
 	"github.com/gemello/gemello/internal/jsonscan"
+	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
@@ -246,10 +247,10 @@ func (b *importBatch) result(notes []string) historyImport {
 	for _, name := range slices.Sorted(maps.Keys(b.unfit)) {
 		u := b.unfit[name]
 		r.Unfit += u.count
-		r.Warnings = append(r.Warnings, fmt.Sprintf("%s of the field %s did not fit the device's type and became null, such as %s", cli.Plural(u.count, "value"), name, u.example))
+		r.Warnings = append(r.Warnings, fmt.Sprintf("%s of the field %s did not fit the device's type and became null, such as %s", plural.Count(u.count, "value"), name, u.example))
 	}
 	if len(b.unknown) > 0 {
-		r.Warnings = append(r.Warnings, fmt.Sprintf("the hub does not know %s of the file, such as %s; no type applies to those readings, and no limited user will see them, unless you create the devices and repeat the import", cli.Plural(len(b.unknown), "device"), b.unknown[0]))
+		r.Warnings = append(r.Warnings, fmt.Sprintf("the hub does not know %s of the file, such as %s; no type applies to those readings, and no limited user will see them, unless you create the devices and repeat the import", plural.Count(len(b.unknown), "device"), b.unknown[0]))
 	}
 	for _, name := range slices.Sorted(maps.Keys(b.types)) {
 		t := b.types[name]
@@ -264,9 +265,9 @@ func (b *importBatch) result(notes []string) historyImport {
 func (r *historyImport) addNodeWarnings(raw bool) {
 	r.Warnings = append(r.Warnings, r.Imported.Warnings...)
 	for _, p := range r.Problems {
-		r.Warnings = append(r.Warnings, fmt.Sprintf("the drivers had %s with %s (%s), such as: %s", cli.Plural(p.Count, "problem"), cmp.Or(p.Field, "whole rows"), p.Kind, p.Example))
+		r.Warnings = append(r.Warnings, fmt.Sprintf("the drivers had %s with %s (%s), such as: %s", plural.Count(p.Count, "problem"), cmp.Or(p.Field, "whole rows"), p.Kind, p.Example))
 	}
 	if raw && r.Filled < r.Readings {
-		r.Warnings = append(r.Warnings, fmt.Sprintf("%d of %s filled no field of a type; if a type is missing or wrong, apply the right type and run gemello type reread", r.Readings-r.Filled, cli.Plural(r.Readings, "row")))
+		r.Warnings = append(r.Warnings, fmt.Sprintf("%d of %s filled no field of a type; if a type is missing or wrong, apply the right type and run gemello type reread", r.Readings-r.Filled, plural.Count(r.Readings, "row")))
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/duration"
+	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/internal/textfile"
 )
 
@@ -74,7 +75,7 @@ func newSQLCmd(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		d := cli.Download{Method: "POST", Path: "/sql", Format: format, Output: p.Output, Name: "result", Describe: func(n int64) string { return cli.Plural(n, "row") }}
+		d := cli.Download{Method: "POST", Path: "/sql", Format: format, Output: p.Output, Name: "result", Describe: func(n int64) string { return plural.Count(n, "row") }}
 		d.Report = func(summary []byte) { printRange(a, summary) }
 		if err := d.Check(a); err != nil {
 			return err

@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/plural"
 )
 
 func NewQueryCmd(a *cli.App) *cobra.Command {
@@ -80,7 +81,7 @@ func printQuery(ctx context.Context, f *cli.AdminFlags, c *cli.AdminClient, text
 		})
 	})
 	if doubtful > 0 {
-		fmt.Fprintf(f.App.Stderr, "warning: the latest values in %s are unfit or stale; to see which values and their age, add --present\n", cli.Plural(doubtful, "row"))
+		fmt.Fprintf(f.App.Stderr, "warning: the latest values in %s are unfit or stale; to see which values and their age, add --present\n", plural.Count(doubtful, "row"))
 	}
 	return err
 }

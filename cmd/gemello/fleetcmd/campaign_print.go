@@ -8,13 +8,14 @@ import (
 
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/features/updates/campaignapi"
+	"github.com/gemello/gemello/internal/plural"
 )
 
 // printCampaign prints a campaign's state, its stages and its failures.
 func printCampaign(out io.Writer, c *campaignapi.Campaign) error {
 	rate, ended := "", ""
 	if c.Rate > 0 {
-		rate = cli.Plural(c.Rate, "offer") + " per second"
+		rate = plural.Count(c.Rate, "offer") + " per second"
 	}
 	if !c.Ended.IsZero() {
 		ended = c.Ended.Format(time.RFC3339)
@@ -77,13 +78,13 @@ func printCampaignList(out io.Writer, all []campaignapi.Campaign) error {
 
 func printCampaignPlan(out io.Writer, p *campaignapi.Plan) error {
 	w := cli.NewTable(out)
-	w.Printf("dry run: the condition selects %s; no campaign was created\n\n", cli.Plural(p.Devices, "device"))
+	w.Printf("dry run: the condition selects %s; no campaign was created\n\n", plural.Count(p.Devices, "device"))
 	w.Printf("STAGE\tUP TO\tDEVICES\tTOTAL\n")
 	for _, s := range p.Stages {
 		w.Printf("%d\t%s\t%d\t%d\n", s.Stage, s.Target, s.Size, s.Cumulative)
 	}
 	if p.LeftOut > 0 {
-		w.Printf("\nthe stages leave out %s; to include every device, end --stages with 100%%\n", cli.Plural(p.LeftOut, "device"))
+		w.Printf("\nthe stages leave out %s; to include every device, end --stages with 100%%\n", plural.Count(p.LeftOut, "device"))
 	}
 	return w.Flush()
 }

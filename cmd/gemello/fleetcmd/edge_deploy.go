@@ -22,6 +22,7 @@ import (
 	"github.com/gemello/gemello/features/gateways/edgeadmin"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/internal/textfile"
 )
 
@@ -177,9 +178,9 @@ func printDeployed(f *cli.AdminFlags, verb string, d *edgeadmin.Deployed, files 
 	if f.JSON {
 		return f.PrintJSON(d)
 	}
-	what := cli.Plural(d.Modules, "module") + " and " + cli.Plural(d.Routes, "route")
+	what := plural.Count(d.Modules, "module") + " and " + plural.Count(d.Routes, "route")
 	if files > 0 {
-		what += ", with " + cli.Plural(files, "file") + ","
+		what += ", with " + plural.Count(files, "file") + ","
 	}
 	_, err := fmt.Fprintf(f.App.Stdout, "%s %s to %s\n", verb, what, d.DeviceID)
 	return err

@@ -17,6 +17,7 @@ import (
 	"github.com/gemello/gemello/device/manifest"
 	"github.com/gemello/gemello/features/gateways/edgeadmin"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/persistence/disk"
 )
 
@@ -63,13 +64,13 @@ func printEdgeStatus(a *cli.App, s *edgeadmin.Status) error {
 		return textAfter("; ", problem)
 	}
 	w.Printf("children\t%d of %d connected%s\n", s.Children.Connected, s.Children.Known, online(s.Children.Error))
-	w.Printf("backlog\t%s, %s of %s%s\n", cli.Plural(s.Backlog.Messages, "message"), disk.Size(s.Backlog.Bytes), disk.Size(s.Backlog.LimitBytes),
+	w.Printf("backlog\t%s, %s of %s%s\n", plural.Count(s.Backlog.Messages, "message"), disk.Size(s.Backlog.Bytes), disk.Size(s.Backlog.LimitBytes),
 		online(s.Backlog.Error))
-	w.Printf("delivered\t%s\n", cli.Plural(s.Delivered, "message"))
+	w.Printf("delivered\t%s\n", plural.Count(s.Delivered, "message"))
 	w.Printf("dropped\t%s\n", describeDrops(s.Dropped))
 	if f := s.Firmware; f.Images > 0 || f.PassedThrough > 0 {
-		w.Printf("firmware\t%s, %s of %s; %s passed through for lack of room\n", cli.Plural(f.Images, "image"), disk.Size(f.Bytes), disk.Size(f.LimitBytes),
-			cli.Plural(f.PassedThrough, "download"))
+		w.Printf("firmware\t%s, %s of %s; %s passed through for lack of room\n", plural.Count(f.Images, "image"), disk.Size(f.Bytes), disk.Size(f.LimitBytes),
+			plural.Count(f.PassedThrough, "download"))
 	}
 	w.Printf("deployment\t%s%s\n", describeDeployment(s.Deployment), textAfter("; ", s.Deployment.Activity))
 	if len(s.Modules) > 0 {
@@ -158,7 +159,7 @@ func newEdgeCheckCmd(a *cli.App) *cobra.Command {
 				}
 			}
 			if failed != nil {
-				return fmt.Errorf("%s failed: %s", cli.Plural(len(failed), "check"), strings.Join(failed, ", "))
+				return fmt.Errorf("%s failed: %s", plural.Count(len(failed), "check"), strings.Join(failed, ", "))
 			}
 			return nil
 		})

@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/cmd/folder/kinds"
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/internal/printable"
 )
 
@@ -33,7 +34,7 @@ func NewCheckCmd(a *cli.App) *cobra.Command {
 				if err := report(a, f); err != nil {
 					return err
 				}
-				_, err := fmt.Fprintf(a.Stdout, "%s checked, %s passed\n", count(len(f.Items), "resource"), count(passed, "test case"))
+				_, err := fmt.Fprintf(a.Stdout, "%s checked, %s passed\n", plural.Count(len(f.Items), "resource"), plural.Count(passed, "test case"))
 				return err
 			})
 		},
@@ -65,11 +66,4 @@ func report(a *cli.App, f *folder.Folder) error {
 		return fmt.Errorf("%s did not pass the checks; correct the errors above", f.Dir)
 	}
 	return nil
-}
-
-func count(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return fmt.Sprintf("%d %s", n, noun)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/cmd/folder"
 	"github.com/gemello/gemello/cmd/folder/kinds"
 	"github.com/gemello/gemello/cmd/gemello/cli"
+	"github.com/gemello/gemello/internal/plural"
 )
 
 // NewExportCmd returns the command export.
@@ -38,7 +39,7 @@ func NewExportCmd(a *cli.App) *cobra.Command {
 			if flags.JSON {
 				return flags.PrintJSON(x)
 			}
-			fmt.Fprintf(a.Stdout, "exported %s to %s\n", count(len(x.Resources), "resource"), args[0])
+			fmt.Fprintf(a.Stdout, "exported %s to %s\n", plural.Count(len(x.Resources), "resource"), args[0])
 			if len(x.Variables) > 0 {
 				fmt.Fprintf(a.Stdout, "diff and apply need the secrets in these environment variables:\n  %s\n", strings.Join(x.Variables, "\n  "))
 			}

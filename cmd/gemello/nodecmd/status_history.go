@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/features/history/statusapi"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/bytesize"
+	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/persistence/disk"
 	"github.com/gemello/gemello/persistence/history"
 )
@@ -77,13 +77,13 @@ func printHistorySource(b *strings.Builder, s *statusapi.Source) {
 	case s.Files == 0:
 		fmt.Fprintf(b, "no files yet, lag %d\n", s.Lag)
 	default:
-		fmt.Fprintf(b, "%s in %s from %s to %s, lag %d\n", cli.Plural(s.Rows, "row"), disk.Size(s.Bytes), format(s.From), format(s.To), s.Lag)
+		fmt.Fprintf(b, "%s in %s from %s to %s, lag %d\n", plural.Count(s.Rows, "row"), disk.Size(s.Bytes), format(s.From), format(s.To), s.Lag)
 	}
 	if !s.ImportedFrom.IsZero() {
 		fmt.Fprintf(b, "  %s: the imported readings go back to %s\n", name, format(s.ImportedFrom))
 	}
 	if s.Unpurged > 0 {
-		fmt.Fprintf(b, "  %s: %s may still have rows that gemello history delete has hidden\n", name, cli.Plural(s.Unpurged, "file"))
+		fmt.Fprintf(b, "  %s: %s may still have rows that gemello history delete has hidden\n", name, plural.Count(s.Unpurged, "file"))
 	}
 	if s.Shortened {
 		fmt.Fprintf(b, "  %s: the history is shorter than %s, because older files were deleted to stay within history.max_bytes\n", name, setting)

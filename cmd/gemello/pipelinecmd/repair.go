@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/plural"
 )
 
 const (
@@ -154,7 +155,7 @@ func repairedRows(r *pipelineapi.RepairResult, dryRun bool) string {
 		verb = "would change"
 	}
 	text := fmt.Sprintf("%s %s (%d added, %d corrected, %d withdrawn), %d unchanged",
-		cli.Plural(r.Added+r.Changed+r.Withdrawn, "row"), verb, r.Added, r.Changed, r.Withdrawn, r.Unchanged)
+		plural.Count(r.Added+r.Changed+r.Withdrawn, "row"), verb, r.Added, r.Changed, r.Withdrawn, r.Unchanged)
 	var kept int64
 	for _, k := range r.Kept {
 		kept += k.Rows
@@ -177,10 +178,10 @@ func repairNotes(p *pipelineapi.Pipeline) (notes []string) {
 		}
 	}
 	if s.Due > 0 {
-		notes = append(notes, "repairing "+cli.Plural(s.Due, "range")+" of windows")
+		notes = append(notes, "repairing "+plural.Count(s.Due, "range")+" of windows")
 	}
 	if s.Open > 0 {
-		notes = append(notes, cli.Plural(s.Open, "range")+" of open windows will be repaired after closing")
+		notes = append(notes, plural.Count(s.Open, "range")+" of open windows will be repaired after closing")
 	}
 	return notes
 }
@@ -191,5 +192,5 @@ func repairsOf(p *pipelineapi.Pipeline) string {
 	if s == nil || s.Repairs == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s, last at %s: %s", cli.Plural(s.Repairs, "time"), clockText(s.Newest), repairedRows(&s.RepairResult, false))
+	return fmt.Sprintf("%s, last at %s: %s", plural.Count(s.Repairs, "time"), clockText(s.Newest), repairedRows(&s.RepairResult, false))
 }

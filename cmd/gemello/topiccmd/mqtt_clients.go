@@ -19,6 +19,7 @@ import (
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/features/pubsub/pubsubapi"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/internal/printable"
 )
 
@@ -39,7 +40,7 @@ func printMQTTStatus(out io.Writer, s *pubsubapi.Status) error {
 	w := cli.NewTable(out)
 	w.Printf("%s\n", cmp.Or(s.Problem, "the MQTT broker is running"))
 	if s.Sessions != nil && s.Retained != nil {
-		w.Printf("%s, %s\n", cli.Plural(*s.Sessions, "stored session"), cli.Plural(*s.Retained, "retained message"))
+		w.Printf("%s, %s\n", plural.Count(*s.Sessions, "stored session"), plural.Count(*s.Retained, "retained message"))
 		w.Printf("\nLIMIT\tUSED\tMAXIMUM\n")
 	}
 	for _, u := range s.Usage {

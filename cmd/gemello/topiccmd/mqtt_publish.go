@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
 	"github.com/gemello/gemello/internal/mqtttopic"
+	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/internal/printable"
 )
 
@@ -55,7 +56,7 @@ func newMQTTPublishCmd(a *cli.App) *cobra.Command {
 			if f.JSON {
 				return f.PrintJSON(map[string]any{"topic": in.Topic, "size": len(content), "qos": in.QoS, "retain": in.Retain})
 			}
-			text := "published " + cli.Plural(len(content), "byte") + " to "
+			text := "published " + plural.Count(len(content), "byte") + " to "
 			if in.Retain && len(content) == 0 {
 				text = "cleared the retained message of "
 			}
@@ -110,7 +111,7 @@ func newMQTTClearCmd(a *cli.App) *cobra.Command {
 			if f.JSON {
 				return f.PrintJSON(all)
 			}
-			_, err := fmt.Fprintln(a.Stdout, "cleared", cli.Plural(all.Cleared, "retained message"))
+			_, err := fmt.Fprintln(a.Stdout, "cleared", plural.Count(all.Cleared, "retained message"))
 			return err
 		})
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/features/sensors/sensorapi"
 	"github.com/gemello/gemello/features/sensors/store"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/plural"
 )
 
 func sensorRulePath(name string) string { return "/mqtt/sensors/" + url.PathEscape(name) }
@@ -147,7 +148,7 @@ func deleteSensorRules(f *cli.AdminFlags, args []string) error {
 			}
 			all = append(all, effects...)
 		}
-		return printDeletion(f, all, "deleted "+cli.Plural(len(args), "sensor rule")+"\n", map[string]any{"deleted": args})
+		return printDeletion(f, all, "deleted "+plural.Count(len(args), "sensor rule")+"\n", map[string]any{"deleted": args})
 	})
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/gemello/gemello/cmd/gemello/cli"
+	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/internal/printable"
 )
 
@@ -40,7 +41,7 @@ func printRecord(f *cli.AdminFlags, line []byte, values bool) (err error) {
 		if err := json.Unmarshal(line, &notice); err != nil {
 			return fmt.Errorf("cannot decode a record from the node: %w", err)
 		}
-		fmt.Fprintf(f.App.Stderr, "gemello: skipped %s\n", cli.Plural(notice.Skipped, "record"))
+		fmt.Fprintf(f.App.Stderr, "gemello: skipped %s\n", plural.Count(notice.Skipped, "record"))
 		return nil
 	default:
 		if line, err = payloadOf(line, f.JSON); err != nil {
