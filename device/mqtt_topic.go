@@ -1,7 +1,6 @@
 package device
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -9,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/gemello/gemello/internal/mqtttopic"
+	"github.com/gemello/gemello/internal/plainjson"
 )
 
 // TopicProperty is the application property by which a sender of the service API gives a
@@ -120,9 +120,5 @@ func TopicResponse(body []byte) []byte {
 	case len(body) == 0, json.Valid(JSONText(body)):
 		return body
 	}
-	var out bytes.Buffer
-	e := json.NewEncoder(&out)
-	e.SetEscapeHTML(false)
-	_ = e.Encode(value) // strings and bytes always have a JSON form
-	return out.Bytes()
+	return append(plainjson.Encode(value), '\n')
 }

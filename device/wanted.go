@@ -1,7 +1,6 @@
 package device
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"hash/crc32"
@@ -10,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/gemello/gemello/internal/plainjson"
 )
 
 const (
@@ -92,12 +93,9 @@ func Abridged(value []byte) []byte {
 	if len(value) <= longest || json.Unmarshal(value, &text) != nil || len(text) <= longest {
 		return value
 	}
-	var out bytes.Buffer
-	encoder := json.NewEncoder(&out)
-	encoder.SetEscapeHTML(false)
+
 	start := strings.ToValidUTF8(text[:kept], "")
-	_ = encoder.Encode(fmt.Sprintf("%s… (%d bytes, CRC %08x)", start, len(text), crc32.ChecksumIEEE([]byte(text)))) // a text always encodes
-	return bytes.TrimSpace(out.Bytes())
+	return plainjson.Encode(fmt.Sprintf("%s… (%d bytes, CRC %08x)", start, len(text), crc32.ChecksumIEEE([]byte(text))))
 }
 
 // Confirms reports whether a device's answer is the wanted value. Both are JSON. A device may keep a

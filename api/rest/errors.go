@@ -2,7 +2,6 @@ package rest
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -15,6 +14,7 @@ import (
 	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/device/throttle"
 	"github.com/gemello/gemello/internal/outage"
+	"github.com/gemello/gemello/internal/plainjson"
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/sql/syntax"
@@ -329,20 +329,11 @@ func (f Failure) AdminShape(message, tracking string) []byte {
 
 // Marshal encodes without HTML escapes; all that is passed to it can be encoded.
 func Marshal(v any) []byte {
-	var b jsonBuffer
-	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false)
-	if err := e.Encode(v); err != nil {
+	text, err := plainjson.Marshal(v)
+	if err != nil {
 		return []byte("null")
 	}
-	return b[:len(b)-1]
-}
-
-type jsonBuffer []byte
-
-func (b *jsonBuffer) Write(p []byte) (int, error) {
-	*b = append(*b, p...)
-	return len(p), nil
+	return text
 }
 
 // Throttled is device.ErrBusy with the time after which there is room.

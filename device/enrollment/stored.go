@@ -1,11 +1,11 @@
 package enrollment
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/plainjson"
 )
 
 // Records of the device log (docs/internals/formats/provisioning.md).
@@ -76,16 +76,15 @@ func DecodeRegistration(b []byte) (Registration, error) {
 }
 
 func encode(kind string, stored any) ([]byte, error) {
-	var b bytes.Buffer
-	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false) // twins and payloads keep their text, and so their size
-	if err := e.Encode(stored); err != nil {
+	text, err := plainjson.Marshal(stored) // twins and payloads keep their text, and so their size
+	if err != nil {
 		return nil, fmt.Errorf("%w: cannot encode the %s: %w", device.ErrArgument, kind, err)
 	}
-	if b.Len() > maxStored {
-		return nil, fmt.Errorf("%w: the %s has %d bytes; at most %d can be stored", device.ErrTooLarge, kind, b.Len(), maxStored)
+
+	if size := len(text) + len("\n"); size > maxStored {
+		return nil, fmt.Errorf("%w: the %s has %d bytes; at most %d can be stored", device.ErrTooLarge, kind, size, maxStored)
 	}
-	return bytes.TrimSuffix(b.Bytes(), []byte("\n")), nil
+	return text, nil
 }
 
 // decode fills stored, and then compares its version with the version that want returns for the content.

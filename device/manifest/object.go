@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/gemello/gemello/internal/plainjson"
 )
 
 // MaxDocumentBytes limits the JSON text of one desired document. A twin holds far less.
@@ -41,11 +43,7 @@ func decode(text []byte) (any, error) {
 
 // encode writes a decoded value with its members in order, so that equal values have equal text.
 func encode(v any) json.RawMessage {
-	var b bytes.Buffer
-	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false)
-	_ = e.Encode(v) // what was decoded can be encoded
-	return bytes.TrimSuffix(b.Bytes(), []byte("\n"))
+	return plainjson.Encode(v)
 }
 
 // document reads the desired properties of a system module. They count as empty unless they have

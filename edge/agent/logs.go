@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/manifest"
 	"github.com/gemello/gemello/edge/agent/driver"
+	"github.com/gemello/gemello/internal/plainjson"
 )
 
 const (
@@ -137,7 +138,7 @@ func (a *Agent) answerFor(ctx context.Context, request logsRequest, source logSo
 		} else {
 			answer.Payload = &text
 		}
-		encoded := marshal(answer)
+		encoded := plainjson.Encode(answer)
 		if len(encoded) <= room || len(lines) == 0 {
 			return encoded, nil
 		}
@@ -200,7 +201,7 @@ func (a *Agent) formatLines(module string, lines []driver.Line, asJSON bool) str
 		if i > 0 {
 			b.WriteByte(',')
 		}
-		b.Write(marshal(struct {
+		b.Write(plainjson.Encode(struct {
 			Hub      string `json:"iothub"`
 			Device   string `json:"device"`
 			ID       string `json:"id"`

@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -14,6 +13,7 @@ import (
 	"github.com/gemello/gemello/device/manifest"
 	"github.com/gemello/gemello/edge/agent/lifecycle"
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/plainjson"
 )
 
 // methodTimeout keeps an answer within the 30 seconds that a caller waits by default.
@@ -55,16 +55,7 @@ func (a *Agent) method(ctx context.Context, name string, payload []byte) (int, [
 	if e, ok := errors.AsType[*methodError](err); ok {
 		status = e.status
 	}
-	return status, marshal(object{"message": describe(err.Error(), nil, maxOutcomeText)})
-}
-
-// marshal writes JSON without escaping <, > and &, which are common in logs.
-func marshal(v any) []byte {
-	var b bytes.Buffer
-	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false)
-	_ = e.Encode(v) // callers pass only strings, numbers, bytes and collections of them
-	return bytes.TrimSuffix(b.Bytes(), []byte("\n"))
+	return status, plainjson.Encode(object{"message": describe(err.Error(), nil, maxOutcomeText)})
 }
 
 // readRequest reads the payload of a method. Some tools send the JSON text as a string.

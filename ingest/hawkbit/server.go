@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -20,6 +19,7 @@ import (
 	"github.com/gemello/gemello/internal/bodies"
 	"github.com/gemello/gemello/internal/connlimit"
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/plainjson"
 	"github.com/gemello/gemello/internal/share"
 )
 
@@ -180,9 +180,7 @@ func (x *exchange) readBody(limit int) ([]byte, error) {
 func (x *exchange) respond(status int, value any) error {
 	var body bytes.Buffer
 	if value != nil {
-		e := json.NewEncoder(&body)
-		e.SetEscapeHTML(false)
-		if err := e.Encode(value); err != nil {
+		if err := plainjson.NewEncoder(&body).Encode(value); err != nil {
 			return fmt.Errorf("cannot encode the response: %w", err)
 		}
 		body.Truncate(body.Len() - len("\n"))

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/plainjson"
 )
 
 // request is what a row asks for.
@@ -233,13 +234,12 @@ func (c columns) value(name string) ([]byte, error) {
 	if root == nil {
 		return whole, nil
 	}
-	var b bytes.Buffer
-	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false)
-	if err := e.Encode(root); err != nil {
+
+	text, err := plainjson.Marshal(root)
+	if err != nil {
 		return nil, fmt.Errorf("cannot build the JSON object %s from the result row's columns: %w", name, err)
 	}
-	return bytes.TrimSpace(b.Bytes()), nil
+	return text, nil
 }
 
 // setPath stores a value in nested records. It reports false if the path is already in use.

@@ -14,6 +14,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/internal/plainjson"
 	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/internal/printable"
 )
@@ -306,9 +307,7 @@ func (d *Details) valuesOf(e *Event, object []byte) (lines []string) {
 		decoder.UseNumber()
 		var value any
 		var b strings.Builder
-		encoder := json.NewEncoder(&b)
-		encoder.SetEscapeHTML(false)
-		if decoder.Decode(&value) == nil && encoder.Encode(rounded(value)) == nil {
+		if decoder.Decode(&value) == nil && plainjson.NewEncoder(&b).Encode(rounded(value)) == nil {
 			line := clip(name, maxName) + " = " + clip(strings.TrimSpace(b.String()), maxValue)
 			if unit := d.deviceOf(e).Units[strings.ToLower(name)]; unit != "" && value != nil {
 				line += " " + clip(unit, maxName)

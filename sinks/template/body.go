@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/gemello/gemello/internal/plainjson"
 	"github.com/gemello/gemello/sinks/rows"
 )
 
@@ -93,7 +94,7 @@ func prepareJSON(parts []part) (sample []byte) {
 }
 
 func escapeJSON(text string) string {
-	quoted := quote(text)
+	quoted := plainjson.Encode(text)
 	return string(quoted[1 : len(quoted)-1])
 }
 
@@ -129,7 +130,7 @@ func (t *Body) Render(r *Row) ([]byte, error) {
 		case part.escape != nil:
 			body = append(body, part.escape(string(v.Text))...)
 		case v.Kind == rows.String:
-			body = append(body, quote(string(v.Text))...)
+			body = append(body, plainjson.Encode(string(v.Text))...)
 		case json.Valid(v.JSON):
 			body = append(body, bytes.ToValidUTF8(v.JSON, []byte("\uFFFD"))...)
 		default:

@@ -7,6 +7,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/gemello/gemello/internal/plainjson"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks/rows"
 )
@@ -80,7 +81,7 @@ func FuzzTemplate(f *testing.F) {
 		if !utf8.ValidString(row) {
 			return
 		}
-		body, err := fixed.Render(testRow(`{"a":` + string(quote(row)) + `}`))
+		body, err := fixed.Render(testRow(`{"a":` + string(plainjson.Encode(row)) + `}`))
 		var got map[string]string
 		if err != nil || json.Unmarshal(body, &got) != nil || len(got) != 1 || got["text"] != "<"+row+">" {
 			t.Errorf("the text %q gives %s, %v", row, body, err)

@@ -1,7 +1,6 @@
 package template
 
 import (
-	"bytes"
 	"encoding/json"
 	"slices"
 	"strconv"
@@ -9,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/gemello/gemello/internal/jsonscan"
+	"github.com/gemello/gemello/internal/plainjson"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks/rows"
 )
@@ -54,7 +54,7 @@ func (r *Row) JSON() []byte {
 		if text, changed := jsonscan.NullNonFinite(value); changed && json.Valid(text) {
 			return text
 		}
-		return quote(string(value))
+		return plainjson.Encode(string(value))
 	}
 }
 
@@ -99,7 +99,7 @@ func follow(members []rows.Member, path []string) rows.Value {
 
 // Text returns a text as a value.
 func Text(text string) rows.Value {
-	return rows.Value{Kind: rows.String, JSON: quote(text), Text: []byte(text)}
+	return rows.Value{Kind: rows.String, JSON: plainjson.Encode(text), Text: []byte(text)}
 }
 
 // ValueOf returns the value of a JSON text, which is null if the text is not valid.
@@ -109,13 +109,4 @@ func ValueOf(text []byte) rows.Value {
 		return rows.Value{}
 	}
 	return members[0].Value
-}
-
-// quote returns text as a JSON string, without the escapes for HTML.
-func quote(text string) []byte {
-	var b bytes.Buffer
-	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false)
-	_ = e.Encode(text) // every string can be encoded
-	return bytes.TrimSuffix(b.Bytes(), []byte("\n"))
 }

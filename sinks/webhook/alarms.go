@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/internal/plainjson"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
 	"github.com/gemello/gemello/sinks/notice"
@@ -93,7 +94,7 @@ func summaryRow(n *notice.Notice) (*sinks.Record, error) {
 	}
 	record := *e.Record
 	var err error
-	record.Value, err = marshal(&e.Event)
+	record.Value, err = plainjson.Marshal(&e.Event)
 	return &record, err
 }
 
@@ -111,7 +112,7 @@ func listEnvelope(p *sinks.Partition, a *alert) ([]byte, error) {
 		r := n.Events[i].Record
 		items[i] = item{messageID(p, r), r.Offset, n.LinkTo(&n.Events[i]), r.Value}
 	}
-	return marshal(struct {
+	return plainjson.Marshal(struct {
 		Type      string `json:"type"`
 		ID        string `json:"id"`
 		Timestamp string `json:"timestamp"`

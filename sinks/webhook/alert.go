@@ -1,13 +1,13 @@
 package webhook
 
 import (
-	"bytes"
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"unicode/utf8"
 
+	"github.com/gemello/gemello/internal/plainjson"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/notice"
 	"github.com/gemello/gemello/sinks/rows"
@@ -69,14 +69,5 @@ func (a *alert) envelope() ([]byte, error) {
 	if body.Data == nil {
 		body.DataBase64 = base64.StdEncoding.EncodeToString(r.Value)
 	}
-	return marshal(&body)
-}
-
-// marshal is json.Marshal without the escapes for HTML.
-func marshal(v any) ([]byte, error) {
-	var b bytes.Buffer
-	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false)
-	err := e.Encode(v)
-	return bytes.TrimSuffix(b.Bytes(), []byte("\n")), err
+	return plainjson.Marshal(&body)
 }

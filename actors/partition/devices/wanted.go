@@ -1,7 +1,6 @@
 package devices
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -9,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/plainjson"
 )
 
 // How the core keeps the values that people want of a device's typed fields.
@@ -41,11 +41,7 @@ func encodeWanted(list []device.Wanted) ([]byte, error) {
 	if slices.ContainsFunc(list, awaitsReport) {
 		head[1] = 1
 	}
-	out := bytes.NewBuffer(head)
-	encoder := json.NewEncoder(out)
-	encoder.SetEscapeHTML(false) // which would make some texts six times as long
-	err := encoder.Encode(list)
-	return bytes.TrimSuffix(out.Bytes(), []byte("\n")), err
+	return plainjson.Append(head, list)
 }
 
 func awaitsReport(w device.Wanted) bool { return w.Desired == nil && w.Sensor == "" }

@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/features/devicetypes/driver"
 	"github.com/gemello/gemello/features/devicetypes/typeapi"
 	"github.com/gemello/gemello/internal/duration"
+	"github.com/gemello/gemello/internal/plainjson"
 )
 
 // latestValues is the member latest in the output of device show.
@@ -52,9 +53,7 @@ func fetchLatestValues(ctx context.Context, c *cli.AdminClient, id, module strin
 func addMember(device json.RawMessage, name string, v any) (json.RawMessage, error) {
 	out := bytes.NewBuffer(bytes.TrimSuffix(bytes.TrimSpace(device), []byte("}")))
 	out.WriteString(`,"` + name + `":`)
-	encoder := json.NewEncoder(out)
-	encoder.SetEscapeHTML(false)
-	err := encoder.Encode(v)
+	err := plainjson.NewEncoder(out).Encode(v)
 	return append(out.Bytes(), '}'), err
 }
 

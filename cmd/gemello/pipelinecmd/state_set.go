@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/plainjson"
 	"github.com/gemello/gemello/internal/printable"
 	"github.com/gemello/gemello/internal/textfile"
 )
@@ -108,8 +109,7 @@ func setActorState(ctx context.Context, f *cli.AdminFlags, c *cli.AdminClient, n
 // stateBatch returns the body of a request with the first keys, and their number.
 func stateBatch(keys []pipelineapi.ActorKey) (body []byte, n int, err error) {
 	b := bytes.NewBufferString(`{"keys":[`)
-	encoder := json.NewEncoder(b)
-	encoder.SetEscapeHTML(false) // escapes would count against the limit of a state
+	encoder := plainjson.NewEncoder(b)
 	for ; n < min(len(keys), pipelineapi.MaxSetActorKeys) && b.Len() < pipelineapi.MaxSetActorBytes/2 && err == nil; n++ {
 		if n > 0 {
 			b.WriteByte(',')

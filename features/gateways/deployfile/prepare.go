@@ -17,6 +17,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/gateways/edgeadmin"
+	"github.com/gemello/gemello/internal/plainjson"
 )
 
 // File is a file that the hub must have before it gets the deployment.
@@ -35,9 +36,9 @@ func Content(manifest []byte) (json.RawMessage, error) {
 	}
 	switch err := json.Unmarshal(manifest, &in); {
 	case err == nil && in.ModulesContent != nil:
-		return encode(map[string]any{"modulesContent": in.ModulesContent}), nil
+		return plainjson.Encode(map[string]any{"modulesContent": in.ModulesContent}), nil
 	case err == nil && in.ModuleContent["$edgeAgent"] != nil:
-		return encode(map[string]any{"modulesContent": in.ModuleContent}), nil
+		return plainjson.Encode(map[string]any{"modulesContent": in.ModuleContent}), nil
 	case err == nil && in.Content != nil:
 		return Content(in.Content)
 	}
@@ -62,7 +63,7 @@ func Prepare(content []byte, dir string) (json.RawMessage, []File, error) {
 	if err := p.members(agent, nil); err != nil {
 		return nil, nil, err
 	}
-	return encode(root), p.files, nil
+	return plainjson.Encode(root), p.files, nil
 }
 
 type preparer struct {
@@ -147,7 +148,7 @@ func (p *preparer) add(name string, content []byte) map[string]any {
 func splitCreateOptions(settings map[string]any, key string) {
 	text, isText := settings[key].(string)
 	if _, isObject := settings[key].(map[string]any); isObject {
-		text = string(encode(settings[key]))
+		text = string(plainjson.Encode(settings[key]))
 	} else if !isText {
 		return
 	}
@@ -161,12 +162,4 @@ func splitCreateOptions(settings map[string]any, key string) {
 		}
 		settings[name], text = text[:n], text[n:]
 	}
-}
-
-func encode(v any) []byte {
-	var b bytes.Buffer
-	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false)
-	_ = e.Encode(v) // what was decoded can be encoded
-	return bytes.TrimSpace(b.Bytes())
 }

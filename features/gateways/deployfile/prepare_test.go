@@ -11,6 +11,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/manifest"
+	"github.com/gemello/gemello/internal/plainjson"
 )
 
 func agent(members string) []byte {
@@ -74,7 +75,7 @@ func TestCreateOptionsFitIntoATwin(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if a, err := manifest.ParseAgent(encode(modules[manifest.AgentID].Desired)); err != nil || string(a.Modules[0].CreateOptions) != options {
+		if a, err := manifest.ParseAgent(plainjson.Encode(modules[manifest.AgentID].Desired)); err != nil || string(a.Modules[0].CreateOptions) != options {
 			t.Errorf("the gateway reads other createOptions: %v", err)
 		}
 	}

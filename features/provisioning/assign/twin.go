@@ -1,7 +1,6 @@
 package assign
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -9,6 +8,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/enrollment"
 	"github.com/gemello/gemello/features/provisioning/hubs"
+	"github.com/gemello/gemello/internal/plainjson"
 )
 
 func (a *attempt) initialTwin() enrollment.Twin {
@@ -89,11 +89,9 @@ func merge(under, over json.RawMessage) json.RawMessage {
 		below[name] = merge(below[name], value)
 	}
 	// Escaping would change the size of a twin, which is limited.
-	var b bytes.Buffer
-	encoder := json.NewEncoder(&b)
-	encoder.SetEscapeHTML(false)
-	if encoder.Encode(below) != nil {
+	text, err := plainjson.Marshal(below)
+	if err != nil {
 		return over
 	}
-	return bytes.TrimSpace(b.Bytes())
+	return text
 }

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+
+	"github.com/gemello/gemello/internal/plainjson"
 )
 
 // object is a decoded JSON object. Its numbers are json.Number, so that they keep all their digits.
@@ -34,9 +36,5 @@ func (o object) child(name string) object {
 
 // encode returns the object as one line, without a line feed.
 func (o object) encode() ([]byte, error) {
-	var b bytes.Buffer
-	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false)
-	err := e.Encode(o)
-	return bytes.TrimSpace(b.Bytes()), err
+	return plainjson.Marshal(o)
 }

@@ -1,7 +1,6 @@
 package hubs
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -10,6 +9,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/device/enrollment"
+	"github.com/gemello/gemello/internal/plainjson"
 )
 
 // deviceJSON has the members of a device that a client can set, and those that identify its version.
@@ -141,9 +141,5 @@ func encodeSection(members map[string]json.RawMessage) (json.RawMessage, error) 
 	if len(members) == 0 {
 		return json.RawMessage("{}"), nil
 	}
-	var b bytes.Buffer
-	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false) // escapes would count against the twin's size limit
-	err := e.Encode(members)
-	return bytes.TrimSpace(b.Bytes()), err
+	return plainjson.Marshal(members) // escapes would count against the twin's size limit
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/gemello/gemello/internal/plainjson"
 )
 
 const jsonSpace = " \t\r\n"
@@ -51,11 +53,7 @@ func Wrap(field string, payload []byte) ([]byte, bool) {
 	} else if slices.Contains(nonFinite, string(value)) {
 		content = nil
 	}
-	var object bytes.Buffer
-	encoder := json.NewEncoder(&object)
-	encoder.SetEscapeHTML(false)
-	if encoder.Encode(map[string]any{cmp.Or(field, "value"): content}) != nil {
-		return nil, false
-	}
-	return bytes.TrimSuffix(object.Bytes(), []byte("\n")), true
+
+	object, err := plainjson.Marshal(map[string]any{cmp.Or(field, "value"): content})
+	return object, err == nil
 }

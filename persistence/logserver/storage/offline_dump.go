@@ -14,6 +14,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
+	"github.com/gemello/gemello/internal/plainjson"
 	"github.com/gemello/gemello/persistence/logserver/batch"
 )
 
@@ -42,8 +43,7 @@ func (o Offline) Dump(ctx context.Context, w io.Writer, f DumpFilter) error {
 		if err != nil {
 			return err
 		}
-		d := &dump{ctx: ctx, db: db, st: st, f: f, enc: json.NewEncoder(out)}
-		d.enc.SetEscapeHTML(false)
+		d := &dump{ctx: ctx, db: db, st: st, f: f, enc: plainjson.NewEncoder(out)}
 		return d.run()
 	})
 	if ferr := out.Flush(); err == nil {
