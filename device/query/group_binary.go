@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/binread"
 )
 
 // Groups as bytes, so that rows can be counted in one process and merged in another:
@@ -88,18 +89,22 @@ func (p *partial) appendBinary(dst []byte) []byte {
 // error is ErrGroups or wraps device.ErrCorrupt.
 func (q *Query) DecodeGroups(b []byte) (*Groups, error) {
 	size := len(b)
-	d := groupsDecoder{in: b}
-	if d.byte() != groupsFormat {
-		d.bad = true
+	d := groupsDecoder{binread.New(b)}
+	if d.Byte() != groupsFormat {
+		d.Fail()
 	}
+
 	g := q.NewGroups()
-	for left := d.uvarint(); left > 0 && !d.bad; left-- {
+	for left := d.Uvarint(); left > 0 && !d.Failed(); left-- {
 		key := d.value()
 		text := groupKey(&key)
-		if g.byKey[text] != nil && q.GroupBy != nil || q.GroupBy == nil && text != "" {
-			d.bad = true
+		repeatedKey := q.GroupBy != nil && g.byKey[text] != nil
+		unexpectedKey := q.GroupBy == nil && text != ""
+		if repeatedKey || unexpectedKey {
+			d.Fail()
 			break
 		}
+
 		into, err := g.at(text, key)
 		if err != nil {
 			return nil, err
@@ -108,72 +113,39 @@ func (q *Query) DecodeGroups(b []byte) (*Groups, error) {
 			into.columns[i] = d.partial()
 		}
 	}
-	if d.bad || len(d.in) > 0 {
+
+	if !d.Done() {
 		return nil, fmt.Errorf("cannot decode the GROUP BY results of a query (%d bytes): %w", size, device.ErrCorrupt)
 	}
 	return g, nil
 }
 
-// groupsDecoder reads on after bad bytes, of which everything is zero.
-type groupsDecoder struct {
-	in  []byte
-	bad bool
-}
-
-func (d *groupsDecoder) take(n uint64) []byte {
-	if d.bad || n > uint64(len(d.in)) {
-		d.in, d.bad = nil, true
-		return nil
-	}
-	b := d.in[:n]
-	d.in = d.in[n:]
-	return b
-}
-
-func (d *groupsDecoder) byte() byte {
-	if b := d.take(1); b != nil {
-		return b[0]
-	}
-	return 0
-}
-
-func (d *groupsDecoder) uvarint() uint64 {
-	v, n := binary.Uvarint(d.in)
-	if n <= 0 {
-		d.in, d.bad = nil, true
-		return 0
-	}
-	d.in = d.in[n:]
-	return v
-}
+// groupsDecoder reads the parts of encoded groups.
+type groupsDecoder struct{ binread.Reader }
 
 func (d *groupsDecoder) float() float64 {
-	if b := d.take(8); b != nil {
+	if b := d.Take(8); b != nil {
 		return math.Float64frombits(binary.LittleEndian.Uint64(b))
 	}
 	return 0
 }
 
 func (d *groupsDecoder) value() Value {
-	text := string(d.take(d.uvarint()))
+	text := d.Text()
 	v := OfJSON(text)
 	if v.kind == Undefined && text != "" {
-		d.bad = true
+		d.Fail()
 	}
 	return v
 }
 
 func (d *groupsDecoder) partial() (p partial) {
-	flags := d.byte()
+	flags := d.Byte()
 	if flags >= hasTally<<1 {
-		d.bad = true
+		d.Fail()
 	}
 	if flags&hasCount != 0 {
-		n := d.uvarint()
-		if n > math.MaxInt64 {
-			d.bad = true
-		}
-		p.count = int64(n)
+		p.count = d.UpTo(math.MaxInt64)
 	}
 	if flags&hasSum != 0 {
 		p.sum, p.rest = d.float(), d.float()
@@ -182,7 +154,7 @@ func (d *groupsDecoder) partial() (p partial) {
 		p.best = d.value()
 	}
 	if flags&hasTally != 0 {
-		p.tally = tally{d.uvarint(), d.uvarint(), d.uvarint()}
+		p.tally = tally{d.Uvarint(), d.Uvarint(), d.Uvarint()}
 	}
 	return p
 }

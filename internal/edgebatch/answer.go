@@ -3,6 +3,8 @@ package edgebatch
 import (
 	"encoding/binary"
 	"fmt"
+
+	"github.com/gemello/gemello/internal/binread"
 )
 
 // Answer says that the hub's log has all messages of a batch, so that the gateway may delete them.
@@ -27,9 +29,9 @@ func (a Answer) Append(dst []byte) []byte {
 // end. The error wraps ErrInvalid.
 func DecodeAnswer(payload []byte) (Answer, error) {
 	if len(payload) > 9 && payload[0] == version {
-		r := reader{rest: payload[9:]}
-		a := Answer{ID(binary.BigEndian.Uint64(payload[1:])), int(r.number(MaxMessages)), int(r.number(MaxMessages)), int(r.number(MaxMessages))}
-		if !r.failed {
+		r := binread.New(payload[9:])
+		a := Answer{ID(binary.BigEndian.Uint64(payload[1:])), int(r.UpTo(MaxMessages)), int(r.UpTo(MaxMessages)), int(r.UpTo(MaxMessages))}
+		if !r.Failed() {
 			return a, nil
 		}
 	}

@@ -9,6 +9,8 @@ import (
 	"math"
 
 	"github.com/klauspost/compress/flate"
+
+	"github.com/gemello/gemello/internal/binread"
 )
 
 // Header is the uncompressed beginning of an encoded batch.
@@ -56,9 +58,10 @@ func Decode(payload []byte) (*Batch, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: cannot decompress the batch (%d bytes): %w", ErrInvalid, h.Size, err)
 	}
-	r := reader{rest: raw}
-	b := &Batch{ID: h.ID, Previous: h.Previous, Repeat: h.Repeat, Messages: r.messages()}
-	if r.failed || len(r.rest) > 0 {
+
+	r := binread.New(raw)
+	b := &Batch{ID: h.ID, Previous: h.Previous, Repeat: h.Repeat, Messages: readMessages(&r)}
+	if !r.Done() {
 		return nil, fmt.Errorf("%w: the messages in the batch are malformed, or there are more than %d", ErrInvalid, MaxMessages)
 	}
 	if err := b.check(); err != nil {
@@ -80,66 +83,39 @@ func decompress(compressed []byte, size int) ([]byte, error) {
 	return raw[:size], nil
 }
 
-// reader reads the columns of a batch. After its first failure it returns zero values.
-type reader struct {
-	rest   []byte
-	failed bool
-}
-
-func (r *reader) fail() { r.rest, r.failed = nil, true }
-
-func (r *reader) number(most int64) int64 {
-	v, n := binary.Uvarint(r.rest)
-	if n <= 0 || v > uint64(most) {
-		r.fail()
-		return 0
-	}
-	r.rest = r.rest[n:]
-	return int64(v)
-}
-
-func (r *reader) bytes(n int64) []byte {
-	if n > int64(len(r.rest)) {
-		r.fail()
-		return nil
-	}
-	b := r.rest[:n:n]
-	r.rest = r.rest[n:]
-	return b
-}
-
-func (r *reader) text() string { return string(r.bytes(r.number(MaxBytes))) }
-
-func (r *reader) messages() []Message {
+// readMessages reads the columns of a batch.
+func readMessages(r *binread.Reader) []Message {
 	// A message takes four bytes or more, so what is allocated is in proportion to Header.Size.
-	messages := make([]Message, r.number(min(MaxMessages, int64(len(r.rest)/4))))
-	senders := make([]sender, r.number(int64(len(messages))))
+	messages := make([]Message, r.UpTo(min(MaxMessages, int64(r.Len()/4))))
+	senders := make([]sender, r.UpTo(int64(len(messages))))
 	for i := range senders {
-		senders[i] = sender{r.text(), r.text(), r.text(), r.text(), r.text()}
+		senders[i] = sender{r.Text(), r.Text(), r.Text(), r.Text(), r.Text()}
 	}
+
 	var offset, number int64
 	for i := range messages {
-		offset += r.number(math.MaxInt64 - offset)
+		offset += r.UpTo(math.MaxInt64 - offset)
 		messages[i].Offset = offset
 	}
 	for i := range messages {
-		zigzag := r.number(2 * MaxMessages)
+		zigzag := r.UpTo(2 * MaxMessages)
 		if number += zigzag>>1 ^ -(zigzag & 1); number < 0 || number >= int64(len(senders)) {
-			r.fail()
+			r.Fail()
 			return nil
 		}
 		m, s := &messages[i], &senders[number]
 		m.Device, m.Module, m.Generation, m.Auth, m.Model = s.device, s.module, s.generation, s.auth, s.model
 	}
-	lengths := make([]int64, 2*len(messages))
+
+	lengths := make([]uint64, 2*len(messages))
 	for i := range lengths {
-		lengths[i] = r.number(MaxBytes)
+		lengths[i] = uint64(r.UpTo(MaxBytes))
 	}
 	for i := range messages {
-		messages[i].Bag = string(r.bytes(lengths[i]))
+		messages[i].Bag = string(r.Take(lengths[i]))
 	}
 	for i := range messages {
-		messages[i].Body = r.bytes(lengths[len(messages)+i])
+		messages[i].Body = r.Take(lengths[len(messages)+i])
 	}
 	return messages
 }

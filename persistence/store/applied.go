@@ -3,6 +3,8 @@ package store
 import (
 	"encoding/binary"
 	"fmt"
+
+	"github.com/gemello/gemello/internal/binread"
 )
 
 // Applied says up to which point of its inputs a core's contents go. It is
@@ -45,54 +47,19 @@ func decodeApplied(b []byte) (Applied, error) {
 	if b[0] != appliedVersion {
 		return a, fmt.Errorf("%w: the saved log position has the unknown version %d", ErrFormat, b[0])
 	}
-	d := decoder{b: b[1:]}
-	a.Offset = d.varint()
-	a.JournalSeq = d.uvarint()
-	a.JournalOffset = d.varint()
-	a.SettingsVersion = d.uvarint()
-	a.Term = string(d.bytes())
-	if x := d.bytes(); len(x) > 0 {
+
+	d := binread.New(b[1:])
+	a.Offset = d.Varint()
+	a.JournalSeq = d.Uvarint()
+	a.JournalOffset = d.Varint()
+	a.SettingsVersion = d.Uvarint()
+	a.Term = d.Text()
+	if x := d.Bytes(); len(x) > 0 {
 		a.Extra = append([]byte(nil), x...)
 	}
-	if d.bad || len(d.b) > 0 {
+
+	if !d.Done() {
 		return Applied{}, fmt.Errorf("%w: cannot decode the saved log position (%d bytes)", ErrCorrupt, len(b))
 	}
 	return a, nil
-}
-
-// decoder reads fields one after the other; bad latches the first failure.
-type decoder struct {
-	b   []byte
-	bad bool
-}
-
-func (d *decoder) varint() int64 {
-	v, n := binary.Varint(d.b)
-	d.skip(n)
-	return v
-}
-
-func (d *decoder) uvarint() uint64 {
-	v, n := binary.Uvarint(d.b)
-	d.skip(n)
-	return v
-}
-
-func (d *decoder) bytes() []byte {
-	n := d.uvarint()
-	if d.bad || n > uint64(len(d.b)) {
-		d.bad, d.b = true, nil
-		return nil
-	}
-	x := d.b[:n]
-	d.b = d.b[n:]
-	return x
-}
-
-func (d *decoder) skip(n int) {
-	if n <= 0 {
-		d.bad, d.b = true, nil
-		return
-	}
-	d.b = d.b[n:]
 }

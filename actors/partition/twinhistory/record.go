@@ -3,8 +3,10 @@ package twinhistory
 import (
 	"encoding/binary"
 	"fmt"
+	"math"
 
 	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/internal/binread"
 )
 
 // Kind says what a record of the history holds. The numbers are stored.
@@ -73,49 +75,25 @@ func Decode(b []byte) (Record, error) {
 	if len(b) < 2 || b[0] != formatVersion || Kind(b[1]) < KindStart || Kind(b[1]) > KindFormer {
 		return Record{}, fmt.Errorf("a record of the twin history has an unknown version or kind; upgrade this node%.0w", partition.ErrCorrupt)
 	}
-	d := decoder{rest: b[2:]}
-	r := Record{Kind: Kind(b[1]), Seq: d.number(), Base: d.number(), Position: int64(d.number())}
+
+	d := binread.New(b[2:])
+	number := func() int64 { return d.UpTo(math.MaxInt64) }
+	r := Record{Kind: Kind(b[1]), Seq: uint64(number()), Base: uint64(number()), Position: number()}
 	if r.Kind == KindStart {
-		r.Ended = int64(d.number())
+		r.Ended = number()
 	}
 	if r.Kind == KindFormer {
-		r.Until = int64(d.number())
+		r.Until = number()
 	}
 	if r.Kind == KindCopy || r.Kind == KindVersion || r.Kind == KindFormer {
-		r.Twin, d.rest = d.rest, nil
+		r.Twin = d.Rest()
 	}
-	for len(d.rest) > 0 {
-		r.Enrichments = append(r.Enrichments, NewEnrichment(d.text(), d.text()))
+	for d.Len() > 0 {
+		r.Enrichments = append(r.Enrichments, NewEnrichment(d.Text(), d.Text()))
 	}
-	if d.failed {
+
+	if d.Failed() {
 		return Record{}, fmt.Errorf("%w: a record of the twin history is truncated", partition.ErrCorrupt)
 	}
 	return r, nil
-}
-
-// decoder reads numbers and texts. After a failure it has nothing left, and returns zeros.
-type decoder struct {
-	rest   []byte
-	failed bool
-}
-
-func (d *decoder) number() uint64 {
-	v, n := binary.Uvarint(d.rest)
-	if n <= 0 || int64(v) < 0 {
-		d.rest, d.failed = nil, true
-		return 0
-	}
-	d.rest = d.rest[n:]
-	return v
-}
-
-func (d *decoder) text() string {
-	n := d.number()
-	if n > uint64(len(d.rest)) {
-		d.rest, d.failed = nil, true
-		return ""
-	}
-	s := string(d.rest[:n])
-	d.rest = d.rest[n:]
-	return s
 }

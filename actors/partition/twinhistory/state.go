@@ -3,8 +3,10 @@ package twinhistory
 import (
 	"encoding/binary"
 	"fmt"
+	"math"
 
 	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/internal/binread"
 )
 
 // State is what a devices core's checkpoint says about its history. The zero State is that of a
@@ -46,12 +48,15 @@ func DecodeState(b []byte) (State, error) {
 	if len(b) == 0 {
 		return State{}, nil
 	}
-	d := decoder{rest: b[1:]}
+
+	d := binread.New(b[1:])
+	number := func() int64 { return d.UpTo(math.MaxInt64) }
 	s := State{
-		Seq: d.number(), Start: d.number(), Base: d.number(), Open: d.number(), Ended: int64(d.number()), Settings: d.number(),
-		SnapshotAt: int64(d.number()), SnapshotBytes: int64(d.number()), VersionBytes: int64(d.number()),
+		Seq: uint64(number()), Start: uint64(number()), Base: uint64(number()), Open: uint64(number()),
+		Ended: number(), Settings: uint64(number()),
+		SnapshotAt: number(), SnapshotBytes: number(), VersionBytes: number(),
 	}
-	if b[0] != formatVersion || d.failed || len(d.rest) > 0 {
+	if b[0] != formatVersion || !d.Done() {
 		return State{}, fmt.Errorf("%w: cannot decode the state of the twin history in a checkpoint", partition.ErrCorrupt)
 	}
 	return s, nil

@@ -22,7 +22,7 @@ type direction struct {
 var directions = []direction{
 	{from: []string{"device"}, not: []string{"..."}, but: []string{"internal/jsonscan", "internal/mqtttopic", "internal/plainjson"},
 		why: "it is at the bottom, so that everything may build on it"},
-	{from: []string{"internal/jsonscan", "internal/plainjson", "internal/plural", "internal/mqtttopic", "internal/rowtable", "windows", "sql/graph", "internal/duration", "internal/invariants", "persistence", "persistence/pace", "persistence/syncwait"}, not: []string{"..."},
+	{from: []string{"internal/jsonscan", "internal/binread", "internal/plainjson", "internal/plural", "internal/mqtttopic", "internal/rowtable", "windows", "sql/graph", "internal/duration", "internal/invariants", "persistence", "persistence/pace", "persistence/syncwait"}, not: []string{"..."},
 		why: "it is at the bottom, so that everything may build on it"},
 	{from: []string{"test/lives/model"}, not: []string{"..."},
 		why: "a mistake in code that the model shares with the product would pass every check"},
@@ -52,7 +52,7 @@ var directions = []direction{
 		why: "the engine has a clock, so a core gets it as an option"},
 	{from: []string{"sql/pipeline"}, not: []string{"..."}, but: []string{"windows", "internal/duration", "internal/jsonscan"},
 		why: "the configuration, the API and the core share it"},
-	{from: []string{"device/query", "device/latest"}, not: []string{"..."}, but: []string{"device", "device/latest", "internal/jsonscan"},
+	{from: []string{"device/query", "device/latest"}, not: []string{"..."}, but: []string{"device", "device/latest", "internal/jsonscan", "internal/binread"},
 		why: "a condition is a pure function of what it is asked of"},
 	{from: []string{"device/enrollment"}, not: []string{"..."}, but: []string{"device", "internal/plainjson"},
 		why: "the devices core, the settings and the protocols share it"},
@@ -201,7 +201,7 @@ var libraries = []library{
 
 // pure are the packages that never read clocks, start goroutines or use
 // randomness.
-var pure = []string{"internal/jsonscan", "internal/plainjson", "internal/plural", "internal/rowtable", "internal/mqtttopic", "device", "device/manifest", "features/pubsub/rules", "edge/agent/lifecycle", "device/enrollment", "device/query", "device/latest", "windows", "sql", "sql/civil", "sql/jsontext", "sql/library", "sql/syntax", "sql/relation", "sql/execution", "sql/logrecord", "sql/twinpath", "windows/timezone", "sql/fields", "sql/payload", "sql/payload/protoschema", "sql/payload/sparkplug", "actors/partition/births", "actors/partition/marks", "sql/pipeline", "sql/actor", "sql/join", "sql/analytic", "sql/pattern", "sql/graph", "windows/keyed", "windows/hopping", "windows/stage", "windows/rowstore", "windows/rowid", "actors/partition/twinhistory", "actors/partition/twins", "internal/csvrows", "actors/partition", "actors/partition/devices", "actors/partition/pipelines", "actors/partition/trial", "actors/placement", "device/alarm", "features/alarms/coverage", "features/alarms/tracker", "features/alarms/conditions", "features/alarms/replay", "features/repair/schedule"}
+var pure = []string{"internal/jsonscan", "internal/binread", "internal/plainjson", "internal/plural", "internal/rowtable", "internal/mqtttopic", "device", "device/manifest", "features/pubsub/rules", "edge/agent/lifecycle", "device/enrollment", "device/query", "device/latest", "windows", "sql", "sql/civil", "sql/jsontext", "sql/library", "sql/syntax", "sql/relation", "sql/execution", "sql/logrecord", "sql/twinpath", "windows/timezone", "sql/fields", "sql/payload", "sql/payload/protoschema", "sql/payload/sparkplug", "actors/partition/births", "actors/partition/marks", "sql/pipeline", "sql/actor", "sql/join", "sql/analytic", "sql/pattern", "sql/graph", "windows/keyed", "windows/hopping", "windows/stage", "windows/rowstore", "windows/rowid", "actors/partition/twinhistory", "actors/partition/twins", "internal/csvrows", "actors/partition", "actors/partition/devices", "actors/partition/pipelines", "actors/partition/trial", "actors/placement", "device/alarm", "features/alarms/coverage", "features/alarms/tracker", "features/alarms/conditions", "features/alarms/replay", "features/repair/schedule"}
 
 // readsFormat reports whether an import is the only kind of library that a pure package may use: the
 // payload decoders need Protobuf's wire format and the compiler of .proto files, and the parser of Avro's
