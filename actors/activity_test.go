@@ -16,7 +16,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/hubtest"
-	"github.com/gemello/gemello/persistence/backup"
+	"github.com/gemello/gemello/persistence/backupfile"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -44,10 +44,10 @@ func (h *harness) backedUpActivity() map[string]string {
 		h.t.Fatal(err)
 	}
 	times := map[string]string{}
-	in, err := backup.NewReader(&file)
+	in, err := backupfile.NewReader(&file)
 	for err == nil {
-		var e *backup.Entry
-		if e, err = in.Next(); err != nil || e.Kind != backup.KindState {
+		var e *backupfile.Entry
+		if e, err = in.Next(); err != nil || e.Kind != backupfile.KindState {
 			continue
 		}
 		history, _ := devices.NewHistory(0, e.Key)

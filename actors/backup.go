@@ -16,7 +16,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/fanout"
 	"github.com/gemello/gemello/internal/pause"
-	"github.com/gemello/gemello/persistence/backup"
+	"github.com/gemello/gemello/persistence/backupfile"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/recovery"
 )
@@ -34,19 +34,19 @@ type BackupFile struct {
 // pipelines, former twins, and the state of actors. files go along.
 // withKey is noted in the header; the whole is sealed
 // under the hub's key.
-func (n *Node) Backup(ctx context.Context, w io.Writer, files []BackupFile, withKey bool, hubKey []byte) (backup.Summary, error) {
+func (n *Node) Backup(ctx context.Context, w io.Writer, files []BackupFile, withKey bool, hubKey []byte) (backupfile.Summary, error) {
 	header, ranges, err := n.backupPoint(ctx)
 	if err != nil {
-		return backup.Summary{}, err
+		return backupfile.Summary{}, err
 	}
 	if err := n.settings.CatchUp(ctx); err != nil {
-		return backup.Summary{}, err
+		return backupfile.Summary{}, err
 	}
 	ofActors := actorbackup.Options{Hub: n.options.Hub, Log: n.log, Dir: n.options.Data, Now: time.Now, Await: n.AwaitActors}
 	actorbackup.Await(ctx, ofActors, n.settings.Snapshot())
 	owned, err := n.ownedEntries(ctx)
 	if err != nil {
-		return backup.Summary{}, err
+		return backupfile.Summary{}, err
 	}
 	header.WithKey = withKey
 	for _, e := range owned {
@@ -54,62 +54,62 @@ func (n *Node) Backup(ctx context.Context, w io.Writer, files []BackupFile, with
 	}
 	twinPaths := n.TwinPaths()
 	if len(twinPaths) > 0 {
-		header.Announce(backup.KindTopic)
+		header.Announce(backupfile.KindTopic)
 	}
 	values := n.settings.Snapshot()
 	var hub struct {
 		ID string `json:"id"`
 	}
 	if err := json.Unmarshal(values[settings.Hub], &hub); err != nil {
-		return backup.Summary{}, fmt.Errorf("cannot parse the stored setting %s, which is damaged or from a newer version of gemello: %w", settings.Hub, err)
+		return backupfile.Summary{}, fmt.Errorf("cannot parse the stored setting %s, which is damaged or from a newer version of gemello: %w", settings.Hub, err)
 	}
 	header.HubID = hub.ID
 	if err := n.backupTopics(ctx, header); err != nil {
-		return backup.Summary{}, err
+		return backupfile.Summary{}, err
 	}
 	if err := n.backupPositions(ctx, header, values); err != nil {
-		return backup.Summary{}, err
+		return backupfile.Summary{}, err
 	}
 	states, err := actorbackup.Take(ctx, ofActors, values, header)
 	if err != nil {
-		return backup.Summary{}, err
+		return backupfile.Summary{}, err
 	}
-	out, err := backup.NewWriter(w, header, hubKey)
+	out, err := backupfile.NewWriter(w, header, hubKey)
 	if err != nil {
-		return backup.Summary{}, err
+		return backupfile.Summary{}, err
 	}
 	for p := range header.Partitions {
 		if time.Since(ranges[p].taken) > eventlog.StateCompactionLag/2 {
 			// The download is so slow that compaction could remove records of the ranges. The header keeps
 			// its positions: a restore also begins above all offsets that the clock allows.
 			if _, ranges, err = n.backupPoint(ctx); err != nil {
-				return backup.Summary{}, err
+				return backupfile.Summary{}, err
 			}
 		}
 		if err := n.backupState(ctx, out, p, ranges[p]); err != nil {
-			return backup.Summary{}, err
+			return backupfile.Summary{}, err
 		}
 	}
 	for _, k := range slices.Sorted(maps.Keys(values)) {
-		if err := out.Add(&backup.Entry{Kind: backup.KindSetting, Key: k, Value: values[k]}); err != nil {
-			return backup.Summary{}, err
+		if err := out.Add(&backupfile.Entry{Kind: backupfile.KindSetting, Key: k, Value: values[k]}); err != nil {
+			return backupfile.Summary{}, err
 		}
 	}
 	for _, f := range files {
-		if err := out.Add(&backup.Entry{Kind: backup.KindFile, Key: f.Name, Value: f.Value}); err != nil {
-			return backup.Summary{}, err
+		if err := out.Add(&backupfile.Entry{Kind: backupfile.KindFile, Key: f.Name, Value: f.Value}); err != nil {
+			return backupfile.Summary{}, err
 		}
 	}
 	for i := range owned {
 		if err := out.Add(&owned[i]); err != nil {
-			return backup.Summary{}, err
+			return backupfile.Summary{}, err
 		}
 	}
 	if err := n.backupFormerTwins(ctx, out, twinPaths); err != nil {
-		return backup.Summary{}, err
+		return backupfile.Summary{}, err
 	}
 	if err := states.Write(ctx, out.Add); err != nil {
-		return backup.Summary{}, err
+		return backupfile.Summary{}, err
 	}
 	return out.Close()
 }
@@ -131,14 +131,14 @@ type backupRange struct {
 
 // backupPoint waits until every core has committed what is in the device log now,
 // and returns for each partition the records that hold that state.
-func (n *Node) backupPoint(ctx context.Context) (*backup.Header, []backupRange, error) {
+func (n *Node) backupPoint(ctx context.Context) (*backupfile.Header, []backupRange, error) {
 	ctx, cancel := context.WithTimeout(ctx, backupTimeout)
 	defer cancel()
 	input, err := n.log.Offsets(ctx, n.topics.DeviceLog)
 	if err != nil {
 		return nil, nil, err
 	}
-	h := &backup.Header{Hub: n.options.Hub, Partitions: n.options.Partitions, Created: n.now().UTC()}
+	h := &backupfile.Header{Hub: n.options.Hub, Partitions: n.options.Partitions, Created: n.now().UTC()}
 	ranges := make([]backupRange, h.Partitions)
 	err = fanout.Each(ctx, h.Partitions, func(ctx context.Context, p int32) error {
 		c, err := n.awaitCommit(ctx, p, input[p].High)
@@ -156,15 +156,15 @@ func (n *Node) backupPoint(ctx context.Context) (*backup.Header, []backupRange, 
 	if err != nil {
 		return nil, nil, err
 	}
-	h.Positions, err = fanout.Collect(ctx, h.Partitions, func(ctx context.Context, p int32) (backup.Position, error) {
+	h.Positions, err = fanout.Collect(ctx, h.Partitions, func(ctx context.Context, p int32) (backupfile.Position, error) {
 		// What is in the topic below its stable end was committed with a
 		// checkpoint that is the newest one by now, or older.
 		c, err := n.awaitCommit(ctx, p, input[p].High)
 		if err != nil {
-			return backup.Position{}, err
+			return backupfile.Position{}, err
 		}
 		ranges[p].state = state[p]
-		return backup.Position{Begin: input[p].High, End: c.Offset}, nil
+		return backupfile.Position{Begin: input[p].High, End: c.Offset}, nil
 	})
 	return h, ranges, err
 }
@@ -198,7 +198,7 @@ var errCompacted = errors.New("the device state topic was compacted during the b
 // backupState writes the newest record of each key below the end: first it
 // learns which those are, one partition at a time, then it copies them. The last activity and the
 // latest values of a device go into the device's record, so a backup has no activity records.
-func (n *Node) backupState(ctx context.Context, out *backup.Writer, p int32, r backupRange) error {
+func (n *Node) backupState(ctx context.Context, out *backupfile.Writer, p int32, r backupRange) error {
 	var activity devices.ActivityReplay
 	newest := map[string]int64{}
 	err := n.log.ReadRange(ctx, n.topics.State, p, r.state.Start, r.state.Stable, func(rec *eventlog.Record) error {
@@ -229,7 +229,7 @@ func (n *Node) backupState(ctx context.Context, out *backup.Writer, p int32, r b
 		if err != nil {
 			return err
 		}
-		return out.Add(&backup.Entry{Kind: backup.KindState, Partition: p, Key: string(rec.Key), Value: value})
+		return out.Add(&backupfile.Entry{Kind: backupfile.KindState, Partition: p, Key: string(rec.Key), Value: value})
 	})
 	if err != nil {
 		return fmt.Errorf("cannot back up the device state: %w", err)

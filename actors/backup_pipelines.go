@@ -12,13 +12,13 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/actors/topicbackup"
-	"github.com/gemello/gemello/persistence/backup"
+	"github.com/gemello/gemello/persistence/backupfile"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
 // backupPositions adds the position of each pipeline to the settings of a backup. A position has the key
 // of the pipeline's course, which earlier releases leave out of a restore.
-func (n *Node) backupPositions(ctx context.Context, h *backup.Header, values map[string][]byte) error {
+func (n *Node) backupPositions(ctx context.Context, h *backupfile.Header, values map[string][]byte) error {
 	var defs []pipelines.Definition
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		var d pipelines.Definition
@@ -40,7 +40,7 @@ func (n *Node) backupPositions(ctx context.Context, h *backup.Header, values map
 }
 
 // backupTopics adds the settings of topics to a header.
-func (n *Node) backupTopics(ctx context.Context, h *backup.Header) error {
+func (n *Node) backupTopics(ctx context.Context, h *backupfile.Header) error {
 	var internal []string
 	for _, t := range n.options.OwnedTopics {
 		internal = append(internal, t.Name)
@@ -52,7 +52,7 @@ func (n *Node) backupTopics(ctx context.Context, h *backup.Header) error {
 }
 
 // notePipeline looks at a setting of the backup. The settings are sorted, so positions precede pipelines.
-func (p *RestorePlan) notePipeline(e *backup.Entry) (err error) {
+func (p *RestorePlan) notePipeline(e *backupfile.Entry) (err error) {
 	if name, ok := strings.CutPrefix(e.Key, settings.PipelineCourse); ok {
 		if p.positions[name], err = streams.ParseBackupPosition(e.Value); err != nil {
 			return fmt.Errorf("cannot read the position of pipeline %.200q: %w", name, err)

@@ -5,19 +5,19 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/gemello/gemello/persistence/backup"
+	"github.com/gemello/gemello/persistence/backupfile"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
 // backupFormerTwins writes what repairs need of the twin history to find the values at some paths.
-func (n *Node) backupFormerTwins(ctx context.Context, out *backup.Writer, paths [][]string) error {
+func (n *Node) backupFormerTwins(ctx context.Context, out *backupfile.Writer, paths [][]string) error {
 	if len(paths) == 0 {
 		return nil
 	}
 	paths = append(paths, []string{"tags"}) // tags rarely change, and a corrected query may read others
 	for p := range n.options.Partitions {
 		err := n.twins.FormerTwins(ctx, p, paths, func(key, value []byte) error {
-			return out.Add(&backup.Entry{Kind: backup.KindTopic, Key: n.topics.TwinHistory + "/" + string(key), Value: value})
+			return out.Add(&backupfile.Entry{Kind: backupfile.KindTopic, Key: n.topics.TwinHistory + "/" + string(key), Value: value})
 		})
 		if err != nil {
 			return fmt.Errorf("cannot back up the twin history: %w", err)
@@ -27,8 +27,8 @@ func (n *Node) backupFormerTwins(ctx context.Context, out *backup.Writer, paths 
 }
 
 // formerTwinKey returns the key of an entry that backupFormerTwins has made, and reports false for other entries.
-func (p *RestorePlan) formerTwinKey(e *backup.Entry) (string, bool) {
-	if e.Kind != backup.KindTopic {
+func (p *RestorePlan) formerTwinKey(e *backupfile.Entry) (string, bool) {
+	if e.Kind != backupfile.KindTopic {
 		return "", false
 	}
 	return strings.CutPrefix(e.Key, eventlog.HubTopic(p.verified.Header.Hub, eventlog.TopicTwinHistory)+"/")

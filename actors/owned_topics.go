@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/actors/settings"
-	"github.com/gemello/gemello/persistence/backup"
+	"github.com/gemello/gemello/persistence/backupfile"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -22,9 +22,9 @@ type OwnedTopic struct {
 	// Level is that of the gate that must be open before the topic is claimed. A node of a lower level
 	// would leave the topic out of its backups, and might show the topic to users.
 	Level int
-	// Backup is backup.KindTopic if backups have the newest value of each key, and 0 if they leave the topic
+	// Backup is backupfile.KindTopic if backups have the newest value of each key, and 0 if they leave the topic
 	// out. Such a topic must be compacted and have one partition. Any other kind belongs to a single topic.
-	Backup backup.Kind
+	Backup backupfile.Kind
 	// Omit reports whether backups leave out a key, such as one whose value is an offset. It may be nil.
 	Omit func(key string) bool
 	// OwnClaim is nil unless the feature stores the claim in a separate, backed-up setting. It reports
@@ -34,7 +34,7 @@ type OwnedTopic struct {
 
 // keyPrefix returns what precedes the keys of the topic's records in a backup.
 func (t *OwnedTopic) keyPrefix() string {
-	if t.Backup == backup.KindTopic {
+	if t.Backup == backupfile.KindTopic {
 		return t.Name + "/"
 	}
 	return ""
@@ -42,7 +42,7 @@ func (t *OwnedTopic) keyPrefix() string {
 
 // ownedEntries returns what a backup has of the features' topics, in the order of the file. Each
 // feature limits the size of its records.
-func (n *Node) ownedEntries(ctx context.Context) (entries []backup.Entry, err error) {
+func (n *Node) ownedEntries(ctx context.Context) (entries []backupfile.Entry, err error) {
 	for _, t := range n.options.OwnedTopics {
 		claimed := n.settings.Claimed(n.options.Hub, t.Name)
 		if t.OwnClaim != nil {
@@ -57,17 +57,17 @@ func (n *Node) ownedEntries(ctx context.Context) (entries []backup.Entry, err er
 		}
 		for key, value := range records {
 			if t.Omit == nil || !t.Omit(key) {
-				entries = append(entries, backup.Entry{Kind: t.Backup, Key: t.keyPrefix() + key, Value: value})
+				entries = append(entries, backupfile.Entry{Kind: t.Backup, Key: t.keyPrefix() + key, Value: value})
 			}
 		}
 	}
-	slices.SortFunc(entries, func(a, b backup.Entry) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Key, b.Key)) })
+	slices.SortFunc(entries, func(a, b backupfile.Entry) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Key, b.Key)) })
 	// The settings in the backup must not be older than the state that a feature has derived from them.
 	return entries, n.settings.CatchUp(ctx)
 }
 
 // topicOf returns the topic and the key of an entry that ownedEntries has made.
-func (p *RestorePlan) topicOf(e *backup.Entry) (topic *OwnedTopic, key string, err error) {
+func (p *RestorePlan) topicOf(e *backupfile.Entry) (topic *OwnedTopic, key string, err error) {
 	for i := range p.owned {
 		t := &p.owned[i]
 		if key, ok := strings.CutPrefix(e.Key, t.keyPrefix()); ok && t.Backup == e.Kind {

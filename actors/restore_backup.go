@@ -18,7 +18,7 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/campaign"
-	"github.com/gemello/gemello/persistence/backup"
+	"github.com/gemello/gemello/persistence/backupfile"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/windows"
@@ -53,7 +53,7 @@ var ErrRestoreStalled = errors.New("the log has stopped accepting writes")
 
 // Restore fills an empty log with a backup. It writes the state and the twins, then a checkpoint from
 // which each partition's core goes on, and last the settings, whose commit makes the hub complete.
-func Restore(ctx context.Context, in *backup.Reader, o RestoreOptions) error {
+func Restore(ctx context.Context, in *backupfile.Reader, o RestoreOptions) error {
 	if err := o.Plan.Refusal(); err != nil {
 		return err
 	}
@@ -80,7 +80,7 @@ func Restore(ctx context.Context, in *backup.Reader, o RestoreOptions) error {
 	return err
 }
 
-func (r *restore) run(ctx context.Context, in *backup.Reader) error {
+func (r *restore) run(ctx context.Context, in *backupfile.Reader) error {
 	before, err := r.o.Log.TopicNames(ctx)
 	if err != nil {
 		return err
@@ -88,7 +88,7 @@ func (r *restore) run(ctx context.Context, in *backup.Reader) error {
 	if err := r.begin(ctx); err != nil {
 		return err
 	}
-	if err := r.o.Plan.read(ctx, in, func(e *backup.Entry) error { return r.entry(ctx, e) }); err != nil {
+	if err := r.o.Plan.read(ctx, in, func(e *backupfile.Entry) error { return r.entry(ctx, e) }); err != nil {
 		return err
 	}
 	if err := r.createClaimed(ctx); err != nil {
@@ -115,7 +115,7 @@ func (r *restore) run(ctx context.Context, in *backup.Reader) error {
 // restore is the state of Restore. Its goroutine owns all fields but appendErr.
 type restore struct {
 	o           RestoreOptions
-	header      *backup.Header
+	header      *backupfile.Header
 	topics      eventlog.TopicNames
 	first       int64 // offset at which the device log and the events begin
 	partition   int32 // the partition of the backup that is being read
@@ -195,15 +195,15 @@ func (r *restore) beginBesideNodes(ctx context.Context, specs []eventlog.TopicSp
 	return r.putSettings(ctx, []eventlog.Record{{Topic: r.topics.Settings, Key: []byte(settings.Restoring), Value: []byte("{}")}})
 }
 
-func (r *restore) entry(ctx context.Context, e *backup.Entry) error {
+func (r *restore) entry(ctx context.Context, e *backupfile.Entry) error {
 	if key, ok := r.o.Plan.formerTwinKey(e); ok {
 		r.add(r.topics.TwinHistory, eventlog.Partition([]byte(device.ParseKey(key).Device), r.o.Plan.Partitions), key, e.Value)
 		return r.commitFullBatch(ctx)
 	}
 	switch e.Kind {
-	case backup.KindState:
+	case backupfile.KindState:
 		return r.state(ctx, e)
-	case backup.KindSetting:
+	case backupfile.KindSetting:
 		e.Value = settings.Restored(e.Key, e.Value)
 		if r.o.Plan.repartition != nil {
 			e.Value = settings.Repartitioned(e.Key, e.Value)
@@ -212,9 +212,9 @@ func (r *restore) entry(ctx context.Context, e *backup.Entry) error {
 		if !settings.OfTheLog(e.Key) {
 			r.settings = append(r.settings, eventlog.Record{Topic: r.topics.Settings, Key: []byte(e.Key), Value: e.Value})
 		}
-	case backup.KindActor:
+	case backupfile.KindActor:
 		return r.o.Plan.actors.Move(e, r.sink(ctx))
-	case backup.KindFile:
+	case backupfile.KindFile:
 		return r.o.File(e.Key, e.Value)
 	default:
 		t, key, err := r.o.Plan.topicOf(e)
@@ -227,7 +227,7 @@ func (r *restore) entry(ctx context.Context, e *backup.Entry) error {
 	return nil
 }
 
-func (r *restore) state(ctx context.Context, e *backup.Entry) error {
+func (r *restore) state(ctx context.Context, e *backupfile.Entry) error {
 	if e.Partition != r.partition {
 		if err := r.noteWithdrawals(); err != nil {
 			return err
@@ -392,7 +392,7 @@ func (r *restore) commit(ctx context.Context, records []eventlog.Record) (err er
 // writeSettings writes the settings last: a hub whose settings are there is whole.
 func (r *restore) writeSettings(ctx context.Context) error {
 	if len(r.settings) == 0 {
-		return fmt.Errorf("%w: the backup contains no hub settings", backup.ErrCorrupt)
+		return fmt.Errorf("%w: the backup contains no hub settings", backupfile.ErrCorrupt)
 	}
 	// No node of an earlier build runs on the new log, so its first events are already numbered, and
 	// all features may be used.
@@ -406,7 +406,7 @@ func (r *restore) writeSettings(ctx context.Context) error {
 	}
 	raised, err := settings.RaisedRules(r.setting(settings.Rules), uint32(partition.NewestRules))
 	if err != nil {
-		return fmt.Errorf("%w: %w", backup.ErrCorrupt, err)
+		return fmt.Errorf("%w: %w", backupfile.ErrCorrupt, err)
 	}
 	entries = append(entries, raised...)
 	if r.o.Begin == nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams"
-	"github.com/gemello/gemello/persistence/backup"
+	"github.com/gemello/gemello/persistence/backupfile"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -23,9 +23,9 @@ var errBackupChanged = errors.New("the backup file changed while it was being re
 // RestorePlanOptions say what a backup is to become.
 type RestorePlanOptions struct {
 	// Verified has read the backup to its end. Every later reading must find the same bytes.
-	Verified *backup.Reader
+	Verified *backupfile.Reader
 	// Open starts another reading of the backup.
-	Open       func() (*backup.Reader, error)
+	Open       func() (*backupfile.Reader, error)
 	Partitions int32 // of the restored hub
 	Hold       bool  // see devices.RestoredWork
 	Now        time.Time
@@ -46,7 +46,7 @@ type RestorePlan struct {
 	pipelines   []string // their names
 	positions   map[string]*streams.BackupPosition
 	positioned  []pipelines.Definition // of the pipelines that have a position
-	verified    *backup.Reader
+	verified    *backupfile.Reader
 	actors      *actorbackup.Plan
 	owned       []OwnedTopic
 	filled      []*OwnedTopic        // those of owned whose records the backup has
@@ -58,7 +58,7 @@ type RestorePlan struct {
 // plan too, so that the plan can be shown: see [RestorePlan.Refusal].
 func PlanRestore(ctx context.Context, o RestorePlanOptions) (*RestorePlan, error) {
 	if o.Verified.Summary().Settings == 0 {
-		return nil, fmt.Errorf("%w: the backup contains no hub settings", backup.ErrCorrupt)
+		return nil, fmt.Errorf("%w: the backup contains no hub settings", backupfile.ErrCorrupt)
 	}
 	p := &RestorePlan{Partitions: o.Partitions, Work: devices.RestoredWork{Hold: o.Hold, Now: o.Now}, verified: o.Verified, owned: o.OwnedTopics}
 	p.actors = actorbackup.NewPlan(&o.Verified.Header, o.Partitions)
@@ -66,10 +66,10 @@ func PlanRestore(ctx context.Context, o RestorePlanOptions) (*RestorePlan, error
 	if o.Verified.Header.TopicSettings == nil {
 		p.Warnings = append(p.Warnings, `the backup has no topic settings, so topics that are created again get the default retention; check them with "gemello topic list"`)
 	}
-	passes := []func(*backup.Entry) error{p.check}
+	passes := []func(*backupfile.Entry) error{p.check}
 	if from := o.Verified.Header.Partitions; from != o.Partitions {
 		p.repartition = devices.NewRepartition(from, o.Partitions, func(key string) int32 { return eventlog.Partition([]byte(key), o.Partitions) })
-		passes = []func(*backup.Entry) error{p.survey, p.check}
+		passes = []func(*backupfile.Entry) error{p.survey, p.check}
 	}
 	for _, visit := range passes {
 		in, err := o.Open()
@@ -87,7 +87,7 @@ func PlanRestore(ctx context.Context, o RestorePlanOptions) (*RestorePlan, error
 }
 
 // read visits all entries of the backup, and fails unless they were those that have been verified.
-func (p *RestorePlan) read(ctx context.Context, in *backup.Reader, visit func(*backup.Entry) error) error {
+func (p *RestorePlan) read(ctx context.Context, in *backupfile.Reader, visit func(*backupfile.Entry) error) error {
 	if in.Header.Partitions != p.verified.Header.Partitions {
 		return errBackupChanged
 	}
@@ -101,8 +101,8 @@ func (p *RestorePlan) read(ctx context.Context, in *backup.Reader, visit func(*b
 			return errBackupChanged
 		case err != nil:
 			return err
-		case e.Kind == backup.KindState && e.Partition < partition:
-			return fmt.Errorf("%w: the partitions are out of order: the backup lists partition %d after partition %d", backup.ErrCorrupt, e.Partition, partition)
+		case e.Kind == backupfile.KindState && e.Partition < partition:
+			return fmt.Errorf("%w: the partitions are out of order: the backup lists partition %d after partition %d", backupfile.ErrCorrupt, e.Partition, partition)
 		}
 		partition = e.Partition
 		if err := visit(e); err != nil {
@@ -112,30 +112,30 @@ func (p *RestorePlan) read(ctx context.Context, in *backup.Reader, visit func(*b
 	return ctx.Err()
 }
 
-func (p *RestorePlan) survey(e *backup.Entry) error {
-	if e.Kind == backup.KindState {
+func (p *RestorePlan) survey(e *backupfile.Entry) error {
+	if e.Kind == backupfile.KindState {
 		return cannotMove(e, p.repartition.Survey(stateRecordOf(e)))
 	}
-	if e.Kind == backup.KindSetting {
+	if e.Kind == backupfile.KindSetting {
 		return settings.CheckRepartition(e.Key)
 	}
 	return nil
 }
 
-func (p *RestorePlan) check(e *backup.Entry) error {
-	if e.Kind == backup.KindSetting {
+func (p *RestorePlan) check(e *backupfile.Entry) error {
+	if e.Kind == backupfile.KindSetting {
 		if err := p.notePipeline(e); err != nil {
 			return err
 		}
 	}
-	if e.Kind == backup.KindSetting || e.Kind == backup.KindFile || e.Kind == backup.KindActor {
+	if e.Kind == backupfile.KindSetting || e.Kind == backupfile.KindFile || e.Kind == backupfile.KindActor {
 		return p.actors.Check(e)
 	}
 	if _, ok := p.formerTwinKey(e); ok {
 		p.formerTwins = true
 		return nil
 	}
-	if e.Kind != backup.KindState {
+	if e.Kind != backupfile.KindState {
 		t, _, err := p.topicOf(e)
 		if err == nil && !slices.Contains(p.filled, t) {
 			p.filled = append(p.filled, t)
@@ -173,16 +173,16 @@ func (p *RestorePlan) Refusal() error {
 		strings.Join(unfinished, ", "))
 }
 
-func stateRecordOf(e *backup.Entry) devices.StateRecord {
+func stateRecordOf(e *backupfile.Entry) devices.StateRecord {
 	return devices.StateRecord{Partition: e.Partition, Key: e.Key, Value: e.Value}
 }
 
-func cannotDecode(e *backup.Entry, err error) error {
-	return fmt.Errorf("%w: cannot decode the backed-up state of %.200q: %w", backup.ErrCorrupt, e.Key, err)
+func cannotDecode(e *backupfile.Entry, err error) error {
+	return fmt.Errorf("%w: cannot decode the backed-up state of %.200q: %w", backupfile.ErrCorrupt, e.Key, err)
 }
 
 // cannotMove returns nil if err is nil.
-func cannotMove(e *backup.Entry, err error) error {
+func cannotMove(e *backupfile.Entry, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -190,4 +190,4 @@ func cannotMove(e *backup.Entry, err error) error {
 }
 
 // Summary counts the entries of the backup.
-func (p *RestorePlan) Summary() backup.Summary { return p.verified.Summary() }
+func (p *RestorePlan) Summary() backupfile.Summary { return p.verified.Summary() }

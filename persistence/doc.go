@@ -6,7 +6,7 @@
 //   - recovery defines the checkpoints and journal entries that a commit stores.
 //   - store keeps the state of each partition in Pebble.
 //
-// Four more subpackages support them. Package backup defines the backup file format, package
+// Four more subpackages support them. Package backupfile defines the backup file format, package
 // disk monitors free disk space, package pace keeps background database work from delaying
 // requests, and package syncwait lets writes share a disk sync.
 //

@@ -10,7 +10,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams"
-	"github.com/gemello/gemello/persistence/backup"
+	"github.com/gemello/gemello/persistence/backupfile"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sql/actor"
 )
@@ -37,16 +37,16 @@ type restored struct {
 type Sink func(topic string, partition int32, key string, value []byte) error
 
 // NewPlan begins the plan for a restored hub with a number of partitions.
-func NewPlan(h *backup.Header, partitions int32) *Plan {
+func NewPlan(h *backupfile.Header, partitions int32) *Plan {
 	return &Plan{hub: h.Hub, from: h.Partitions, to: partitions, byID: map[string]*restored{}}
 }
 
 // Check must get each entry of the backup once, in order, before the other methods are called.
-func (p *Plan) Check(e *backup.Entry) error {
-	if e.Kind == backup.KindSetting {
+func (p *Plan) Check(e *backupfile.Entry) error {
+	if e.Kind == backupfile.KindSetting {
 		return p.addStates(e.Key, e.Value)
 	}
-	if e.Kind != backup.KindActor {
+	if e.Kind != backupfile.KindActor {
 		return nil
 	}
 	r, key, err := p.find(e)
@@ -72,7 +72,7 @@ func (p *Plan) addStates(key string, value []byte) error {
 	for _, s := range statesOf(key, value) {
 		r := &restored{state: s, topic: eventlog.ActorStateTopic(p.hub, s.id, 0)}
 		if !eventlog.IsActorState(p.hub, r.topic.Name) || p.byID[s.id] != nil {
-			return fmt.Errorf("%w: the setting %.200q has the invalid state ID %.40q", backup.ErrCorrupt, key, s.id)
+			return fmt.Errorf("%w: the setting %.200q has the invalid state ID %.40q", backupfile.ErrCorrupt, key, s.id)
 		}
 		if s.ofDevice && p.created == nil {
 			p.created = map[string]int64{}
@@ -83,7 +83,7 @@ func (p *Plan) addStates(key string, value []byte) error {
 }
 
 // find returns the state of an entry, and the key of its record. That key is empty in the first entry.
-func (p *Plan) find(e *backup.Entry) (*restored, string, error) {
+func (p *Plan) find(e *backupfile.Entry) (*restored, string, error) {
 	id, key, _ := strings.Cut(e.Key, "/")
 	if r := p.byID[id]; r != nil && (key == "" || r.last != nil) {
 		return r, key, nil
@@ -91,7 +91,7 @@ func (p *Plan) find(e *backup.Entry) (*restored, string, error) {
 	return nil, "", damaged(e, errors.New("the backup has no such actor"))
 }
 
-func (p *Plan) begin(r *restored, e *backup.Entry) error {
+func (p *Plan) begin(r *restored, e *backupfile.Entry) error {
 	n, err := strconv.Atoi(string(e.Value))
 	switch {
 	case err != nil || n < 1 || n > int(p.from):
@@ -107,7 +107,7 @@ func (p *Plan) begin(r *restored, e *backup.Entry) error {
 	return nil
 }
 
-func (r *restored) noteProgress(e *backup.Entry) error {
+func (r *restored) noteProgress(e *backupfile.Entry) error {
 	progress, err := actor.DecodeProgress(e.Value)
 	if err != nil {
 		return damaged(e, err)
@@ -121,8 +121,8 @@ func (r *restored) noteProgress(e *backup.Entry) error {
 	return nil
 }
 
-func damaged(e *backup.Entry, err error) error {
-	return fmt.Errorf("%w: cannot decode the actor record %.200q: %w", backup.ErrCorrupt, e.Key, err)
+func damaged(e *backupfile.Entry, err error) error {
+	return fmt.Errorf("%w: cannot decode the actor record %.200q: %w", backupfile.ErrCorrupt, e.Key, err)
 }
 
 // Topics returns the topics that the restore creates.
@@ -143,8 +143,8 @@ func (p *Plan) Reserved() (names []string) {
 	return names
 }
 
-// NoteState must get each entry of backup.KindState before the first call of Move.
-func (p *Plan) NoteState(e *backup.Entry) error {
+// NoteState must get each entry of backupfile.KindState before the first call of Move.
+func (p *Plan) NoteState(e *backupfile.Entry) error {
 	if p.created == nil {
 		return nil
 	}
@@ -155,8 +155,8 @@ func (p *Plan) NoteState(e *backup.Entry) error {
 	return err
 }
 
-// Move writes the record of an entry of backup.KindActor, if the restored hub has such a record.
-func (p *Plan) Move(e *backup.Entry, write Sink) error {
+// Move writes the record of an entry of backupfile.KindActor, if the restored hub has such a record.
+func (p *Plan) Move(e *backupfile.Entry, write Sink) error {
 	r, key, err := p.find(e)
 	if err != nil || key == "" {
 		return err

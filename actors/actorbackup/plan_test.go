@@ -7,29 +7,29 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gemello/gemello/persistence/backup"
+	"github.com/gemello/gemello/persistence/backupfile"
 	"github.com/gemello/gemello/sql/actor"
 	"github.com/gemello/gemello/sql/pipeline"
 )
 
 const testID = "0123456789abcdef"
 
-func setting(source string) *backup.Entry {
+func setting(source string) *backupfile.Entry {
 	d := pipeline.Default()
 	d.Name, d.Query = "p", "SELECT * INTO o FROM actor.a("+source+" PARTITION BY site)"
 	d.Functions = pipeline.FunctionsOf(map[string]string{"a": "function onMessage() {}"})
 	d.Actors = pipeline.NamesOf(map[string]string{"a": testID})
 	value, _ := json.Marshal(d)
-	return &backup.Entry{Kind: backup.KindSetting, Key: "pipeline/p", Value: value}
+	return &backupfile.Entry{Kind: backupfile.KindSetting, Key: "pipeline/p", Value: value}
 }
 
-func record(partition int32, key, value string) *backup.Entry {
-	return &backup.Entry{Kind: backup.KindActor, Partition: partition, Key: testID + "/" + key, Value: []byte(value)}
+func record(partition int32, key, value string) *backupfile.Entry {
+	return &backupfile.Entry{Kind: backupfile.KindActor, Partition: partition, Key: testID + "/" + key, Value: []byte(value)}
 }
 
 // planOf plans a restore from 3 partitions.
-func planOf(partitions int32, entries ...*backup.Entry) (*Plan, error) {
-	p := NewPlan(&backup.Header{Hub: "h", Partitions: 3}, partitions)
+func planOf(partitions int32, entries ...*backupfile.Entry) (*Plan, error) {
+	p := NewPlan(&backupfile.Header{Hub: "h", Partitions: 3}, partitions)
 	for _, e := range entries {
 		if err := p.Check(e); err != nil {
 			return nil, err
@@ -40,7 +40,7 @@ func planOf(partitions int32, entries ...*backup.Entry) (*Plan, error) {
 
 func TestOnlyActorsOverTopicsKeepTheirPositions(t *testing.T) {
 	old, a, b := []actor.Position{{Time: 9, Number: 1}}, actor.Position{Time: 1, Number: 1}, actor.Position{Time: 2, Number: 1}
-	at := func(p int32, last actor.Position) *backup.Entry {
+	at := func(p int32, last actor.Position) *backupfile.Entry {
 		return record(p, actor.ProgressKey, string((&actor.Progress{Last: last, Earlier: [][]actor.Position{old}}).Append(nil)))
 	}
 	all := actor.Progress{Earlier: [][]actor.Position{old, {a, {}, b}}}
@@ -62,7 +62,7 @@ func TestOnlyActorsOverTopicsKeepTheirPositions(t *testing.T) {
 
 func TestAPlanRefusesDamagedEntries(t *testing.T) {
 	s, first := setting("devices"), record(0, "", "2")
-	for name, entries := range map[string][]*backup.Entry{
+	for name, entries := range map[string][]*backupfile.Entry{
 		"no pipeline":         {first},
 		"one ID twice":        {s, s},
 		"no first entry":      {s, record(0, "kx", "v")},
@@ -72,7 +72,7 @@ func TestAPlanRefusesDamagedEntries(t *testing.T) {
 		"unknown key":         {s, first, record(0, "x", "v")},
 		"bad position":        {s, first, record(0, "p", "v")},
 	} {
-		if _, err := planOf(3, entries...); !errors.Is(err, backup.ErrCorrupt) {
+		if _, err := planOf(3, entries...); !errors.Is(err, backupfile.ErrCorrupt) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

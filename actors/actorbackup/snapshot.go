@@ -13,7 +13,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/internal/pause"
-	"github.com/gemello/gemello/persistence/backup"
+	"github.com/gemello/gemello/persistence/backupfile"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -70,13 +70,13 @@ type cut struct {
 }
 
 // Take notes where the topics of the actors in the settings end, and tells the header about those actors.
-func Take(ctx context.Context, o Options, settings map[string][]byte, h *backup.Header) (*Snapshot, error) {
+func Take(ctx context.Context, o Options, settings map[string][]byte, h *backupfile.Header) (*Snapshot, error) {
 	brief, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	s := &Snapshot{o: o}
 	for _, key := range slices.Sorted(maps.Keys(settings)) {
 		for _, st := range statesOf(key, settings[key]) {
-			if h.Announce(backup.KindActor); st.rereads && st.feeders > 0 {
+			if h.Announce(backupfile.KindActor); st.rereads && st.feeders > 0 {
 				o.Await(brief, st.pipeline)
 			}
 			c := cut{state: st, topic: eventlog.ActorStatePrefix(o.Hub) + st.id, taken: o.Now()}
@@ -106,15 +106,15 @@ func (c *cut) findEnds(ctx, brief context.Context, log *eventlog.Log) (err error
 }
 
 // Write passes all entries to add. Each state begins with an entry that has the number of its partitions.
-func (s *Snapshot) Write(ctx context.Context, add func(*backup.Entry) error) error {
+func (s *Snapshot) Write(ctx context.Context, add func(*backupfile.Entry) error) error {
 	for i := range s.cuts {
 		c := &s.cuts[i]
-		err := add(&backup.Entry{Kind: backup.KindActor, Key: c.id + "/", Value: []byte(strconv.Itoa(len(c.ends)))})
+		err := add(&backupfile.Entry{Kind: backupfile.KindActor, Key: c.id + "/", Value: []byte(strconv.Itoa(len(c.ends)))})
 		for p := int32(0); int(p) < len(c.ends) && err == nil; p++ {
 			values := &newest{dir: s.o.Dir, limit: memoryLimit}
 			if err = s.read(ctx, c, p, values); err == nil {
 				err = values.each(func(key string, value []byte) error {
-					return add(&backup.Entry{Kind: backup.KindActor, Partition: p, Key: c.id + "/" + key, Value: value})
+					return add(&backupfile.Entry{Kind: backupfile.KindActor, Partition: p, Key: c.id + "/" + key, Value: value})
 				})
 			}
 			values.close()

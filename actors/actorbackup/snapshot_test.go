@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gemello/gemello/persistence/backup"
+	"github.com/gemello/gemello/persistence/backupfile"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/logtest"
 )
@@ -18,18 +18,18 @@ func TestASlowBackupReadsOnToANewerEnd(t *testing.T) {
 	}
 	logtest.Commit(t, log, topic.Name, now.UnixMilli(), "replaced", "noted")
 	o := Options{Hub: "h", Log: log, Dir: t.TempDir(), Now: func() time.Time { return now }}
-	s, err := Take(t.Context(), o, map[string][]byte{p.Key: p.Value}, &backup.Header{})
+	s, err := Take(t.Context(), o, map[string][]byte{p.Key: p.Value}, &backupfile.Header{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	logtest.Commit(t, log, topic.Name, now.UnixMilli(), "newer")
 	for _, want := range []string{"noted", "newer"} {
-		var got []backup.Entry
-		err := s.Write(t.Context(), func(e *backup.Entry) error {
+		var got []backupfile.Entry
+		err := s.Write(t.Context(), func(e *backupfile.Entry) error {
 			got = append(got, *e)
 			return nil
 		})
-		if err != nil || !reflect.DeepEqual(got, []backup.Entry{*record(0, "", "1"), *record(0, "k", want)}) {
+		if err != nil || !reflect.DeepEqual(got, []backupfile.Entry{*record(0, "", "1"), *record(0, "k", want)}) {
 			t.Errorf("the entries are %+v, want the value %q: %v", got, want, err)
 		}
 		now = now.Add(eventlog.ActorStateLag)

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gemello/gemello/persistence/backup"
+	"github.com/gemello/gemello/persistence/backupfile"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -18,7 +18,7 @@ var keptConfigs = []string{eventlog.ConfigPolicy, eventlog.ConfigRetention, even
 
 // Take adds to a header the topics of users that the hub may write or configure, and the retention that users have given
 // to the hub's own topics. given is the value of the setting "retention", and internal has the topics of features.
-func Take(ctx context.Context, log *eventlog.Log, h *backup.Header, given []byte, internal []string) error {
+func Take(ctx context.Context, log *eventlog.Log, h *backupfile.Header, given []byte, internal []string) error {
 	all, err := log.TopicNames(ctx)
 	if err != nil {
 		return err
@@ -57,16 +57,16 @@ func Take(ctx context.Context, log *eventlog.Log, h *backup.Header, given []byte
 	return nil
 }
 
-func describe(ctx context.Context, log *eventlog.Log, name string) (backup.Topic, eventlog.TopicConfigs, error) {
+func describe(ctx context.Context, log *eventlog.Log, name string) (backupfile.Topic, eventlog.TopicConfigs, error) {
 	info, err := log.Topic(ctx, name)
 	if err != nil {
-		return backup.Topic{}, nil, err
+		return backupfile.Topic{}, nil, err
 	}
 	configs, err := log.DescribeConfigs(ctx, name)
 	if err != nil {
-		return backup.Topic{}, nil, err
+		return backupfile.Topic{}, nil, err
 	}
-	t := backup.Topic{Name: name, Partitions: info.Partitions, Configs: map[string]string{}}
+	t := backupfile.Topic{Name: name, Partitions: info.Partitions, Configs: map[string]string{}}
 	for key, c := range configs[name] {
 		if !c.Inherited && slices.Contains(keptConfigs, key) {
 			t.Configs[key] = c.Value
@@ -77,7 +77,7 @@ func describe(ctx context.Context, log *eventlog.Log, name string) (backup.Topic
 }
 
 // keepManualRetention removes the settings of a hub's own topic that follow from the configuration.
-func keepManualRetention(t *backup.Topic, configs eventlog.TopicConfigs, given []byte) {
+func keepManualRetention(t *backupfile.Topic, configs eventlog.TopicConfigs, given []byte) {
 	var byTopic map[string][]int64
 	_ = json.Unmarshal(given, &byTopic) // without the setting, every retention counts as manual
 	retention, _ := configs.Number(eventlog.ConfigRetention)
@@ -88,7 +88,7 @@ func keepManualRetention(t *backup.Topic, configs eventlog.TopicConfigs, given [
 }
 
 // Restore gives a topic its settings. It creates the topic unless the restore has done so.
-func Restore(ctx context.Context, log *eventlog.Log, t *backup.Topic) error {
+func Restore(ctx context.Context, log *eventlog.Log, t *backupfile.Topic) error {
 	configs := eventlog.TopicConfigs{}
 	for key, value := range t.Configs {
 		configs[key] = eventlog.TopicConfig{Value: value}

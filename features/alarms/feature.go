@@ -16,7 +16,7 @@ import (
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/claims"
 	"github.com/gemello/gemello/hub/groups"
-	"github.com/gemello/gemello/persistence/backup"
+	"github.com/gemello/gemello/persistence/backupfile"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -49,7 +49,7 @@ func Feature(adapt func(*engine.Options)) hub.Feature {
 // topics declares the topic of the alarms' state, which the claim of the topic of alarm events covers.
 func topics(hubName string) []actors.OwnedTopic {
 	return []actors.OwnedTopic{{
-		TopicSpec: eventlog.AlarmStateTopic(hubName), Owner: "the alarms", Level: actors.LevelAlarms, Backup: backup.KindAlarm,
+		TopicSpec: eventlog.AlarmStateTopic(hubName), Owner: "the alarms", Level: actors.LevelAlarms, Backup: backupfile.KindAlarm,
 		// The records whose keys begin with a capital letter have offsets, which mean nothing in another log.
 		Omit: func(key string) bool { return key != "" && key[0] >= 'A' && key[0] <= 'Z' },
 		OwnClaim: func(values map[string][]byte) (bool, []eventlog.TopicSpec) {

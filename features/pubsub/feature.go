@@ -25,7 +25,7 @@ import (
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/groups"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
-	"github.com/gemello/gemello/persistence/backup"
+	"github.com/gemello/gemello/persistence/backupfile"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -96,7 +96,7 @@ func topics(hubName string) []actors.OwnedTopic {
 	const owner = "the MQTT broker"
 	return []actors.OwnedTopic{
 		{TopicSpec: eventlog.MQTTLogTopic(hubName, 0, 0), Owner: owner, Level: actors.LevelMQTT},
-		{TopicSpec: eventlog.MQTTStateTopic(hubName), Owner: owner, Level: actors.LevelMQTT, Backup: backup.KindMQTT},
+		{TopicSpec: eventlog.MQTTStateTopic(hubName), Owner: owner, Level: actors.LevelMQTT, Backup: backupfile.KindMQTT},
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/features/repair/leader"
 	"github.com/gemello/gemello/hub"
-	"github.com/gemello/gemello/persistence/backup"
+	"github.com/gemello/gemello/persistence/backupfile"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sql/past/recompute"
 	"github.com/gemello/gemello/sql/pipeline"
@@ -38,7 +38,7 @@ func Feature(adapt func(*leader.Options)) hub.Feature {
 
 // topics declares the topic for backups. The pipelines claim it, once all nodes have version 6 of the SQL rules.
 func topics(hubName string) []actors.OwnedTopic {
-	return []actors.OwnedTopic{{TopicSpec: eventlog.RepairsTopic(hubName), Owner: "the repairs", Backup: backup.KindTopic}}
+	return []actors.OwnedTopic{{TopicSpec: eventlog.RepairsTopic(hubName), Owner: "the repairs", Backup: backupfile.KindTopic}}
 }
 
 func options(p *hub.Parts) leader.Options {

@@ -27,7 +27,7 @@ import (
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/hub/wiretest"
-	"github.com/gemello/gemello/persistence/backup"
+	"github.com/gemello/gemello/persistence/backupfile"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/logtest"
 )
@@ -348,7 +348,7 @@ func restore(t *testing.T, saved []byte, log *eventlog.Log, partitions int32) {
 			t.Fatal(err)
 		}
 	}
-	open := func() (*backup.Reader, error) { return backup.NewReader(bytes.NewReader(saved)) }
+	open := func() (*backupfile.Reader, error) { return backupfile.NewReader(bytes.NewReader(saved)) }
 	verified, err := open()
 	for err == nil {
 		_, err = verified.Next()

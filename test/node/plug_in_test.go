@@ -21,7 +21,7 @@ import (
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/hub/wiretest"
-	"github.com/gemello/gemello/persistence/backup"
+	"github.com/gemello/gemello/persistence/backupfile"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/logtest"
 )
@@ -45,7 +45,7 @@ func guestBook() hub.Feature {
 
 func guestBookTopics(hubName string) []actors.OwnedTopic {
 	spec := eventlog.TopicSpec{Name: eventlog.HubTopic(hubName, "guests"), Partitions: 1, Compacted: true, Internal: true}
-	return []actors.OwnedTopic{{TopicSpec: spec, Owner: "the guest book", Level: guestBookLevel, Backup: backup.KindTopic}}
+	return []actors.OwnedTopic{{TopicSpec: spec, Owner: "the guest book", Level: guestBookLevel, Backup: backupfile.KindTopic}}
 }
 
 func signGuestBook(ctx context.Context, p *hub.Parts) error {
@@ -104,7 +104,7 @@ func TestANewFeaturesTopicIsHiddenAndSurvivesARestore(t *testing.T) {
 	file := n.Must("GET", "/backup", "")
 	n.Stop()
 
-	o := actors.RestorePlanOptions{Open: func() (*backup.Reader, error) { return backup.NewReader(strings.NewReader(file)) }, Partitions: 2, Now: time.Now()}
+	o := actors.RestorePlanOptions{Open: func() (*backupfile.Reader, error) { return backupfile.NewReader(strings.NewReader(file)) }, Partitions: 2, Now: time.Now()}
 	var err error
 	for o.Verified, err = o.Open(); err == nil; {
 		_, err = o.Verified.Next()

@@ -17,7 +17,7 @@ import (
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/printable"
 	"github.com/gemello/gemello/internal/textfile"
-	"github.com/gemello/gemello/persistence/backup"
+	"github.com/gemello/gemello/persistence/backupfile"
 )
 
 func NewBackupCmd(a *cli.App) *cobra.Command {
@@ -43,7 +43,7 @@ func NewBackupCmd(a *cli.App) *cobra.Command {
 				}
 				return err
 			}
-			var r *backup.Reader
+			var r *backupfile.Reader
 			err := datadir.WriteNewFile("backup", args[0], func(w io.Writer) (err error) {
 				r, err = fetchBackup(ctx, c, a.Progress.Writer(w), *withKey)
 				return err
@@ -82,13 +82,13 @@ func newBackupVerifyCmd(a *cli.App) *cobra.Command {
 	return cmd
 }
 
-func printBackup(asJSON func(any) error, json bool, out io.Writer, name string, r *backup.Reader) error {
+func printBackup(asJSON func(any) error, json bool, out io.Writer, name string, r *backupfile.Reader) error {
 	s := r.Summary()
 	if json {
 		return asJSON(struct {
 			File string `json:"file"`
-			backup.Header
-			backup.Summary
+			backupfile.Header
+			backupfile.Summary
 		}{name, r.Header, s})
 	}
 	key := "without the hub key"
@@ -111,7 +111,7 @@ func printBackup(asJSON func(any) error, json bool, out io.Writer, name string, 
 }
 
 // backupWarnings returns a line for each thing that a restore would lose or repeat.
-func backupWarnings(h *backup.Header) string {
+func backupWarnings(h *backupfile.Header) string {
 	var text strings.Builder
 	for _, name := range h.MissingActors {
 		fmt.Fprintf(&text, "warning: the backup lacks the state of %s, because its topic did not exist; "+
@@ -129,13 +129,13 @@ func warningLines(warnings []string) string {
 }
 
 // VerifyBackup reads a whole backup.
-func VerifyBackup(name string, p *cli.Progress) (*backup.Reader, error) {
+func VerifyBackup(name string, p *cli.Progress) (*backupfile.Reader, error) {
 	file, err := os.Open(name)
 	if err != nil {
 		return nil, config.Usagef("cannot open the backup: %v", err)
 	}
 	defer file.Close()
-	r, err := backup.NewReader(p.Reader(file))
+	r, err := backupfile.NewReader(p.Reader(file))
 	if err == nil {
 		err = drain(r)
 	}
@@ -160,13 +160,13 @@ func readKeyFile(command, file string) ([]byte, error) {
 	return b, nil
 }
 
-func drain(r *backup.Reader) error {
+func drain(r *backupfile.Reader) error {
 	for {
 		e, err := r.Next()
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
-		if err == nil && e.Kind == backup.KindFile {
+		if err == nil && e.Kind == backupfile.KindFile {
 			err = checkBackupFile(&r.Header, e.Key)
 		}
 		if err != nil {
@@ -177,17 +177,17 @@ func drain(r *backup.Reader) error {
 
 // checkBackupFile refuses files that no backup has. Its checksum can be made by
 // anybody, and a file such as admin.token would open the restored hub to him.
-func checkBackupFile(h *backup.Header, name string) error {
+func checkBackupFile(h *backupfile.Header, name string) error {
 	dir, file := path.Split(name)
 	tls := dir == datadir.PkiDir+"/" && file != "" && file != ".." && file != "." && !strings.ContainsAny(file, `\:`)
 	if name != datadir.HubKeyFile && !tls || !h.WithKey {
-		return fmt.Errorf("%w: it contains the unexpected file %.100q and may have been tampered with", backup.ErrCorrupt, name)
+		return fmt.Errorf("%w: it contains the unexpected file %.100q and may have been tampered with", backupfile.ErrCorrupt, name)
 	}
 	return nil
 }
 
 // fetchBackup copies a backup from the node and checks it on the way.
-func fetchBackup(ctx context.Context, c *cli.AdminClient, w io.Writer, withKey bool) (*backup.Reader, error) {
+func fetchBackup(ctx context.Context, c *cli.AdminClient, w io.Writer, withKey bool) (*backupfile.Reader, error) {
 	c = c.Patient()
 	defer c.Close()
 	q := url.Values{}
@@ -199,7 +199,7 @@ func fetchBackup(ctx context.Context, c *cli.AdminClient, w io.Writer, withKey b
 		return nil, err
 	}
 	defer resp.Body.Close()
-	r, err := backup.NewReader(io.TeeReader(resp.Body, w))
+	r, err := backupfile.NewReader(io.TeeReader(resp.Body, w))
 	if err == nil {
 		err = drain(r)
 	}

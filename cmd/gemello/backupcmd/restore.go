@@ -18,7 +18,7 @@ import (
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
-	"github.com/gemello/gemello/persistence/backup"
+	"github.com/gemello/gemello/persistence/backupfile"
 )
 
 // restoreCommand holds the flags of gemello restore.
@@ -118,7 +118,7 @@ func (c *restoreCommand) run(ctx context.Context, name string) error {
 
 // verify reads the whole backup and checks its seal. It also returns the key of --key-file, if the
 // backup does not contain the hub key.
-func (c *restoreCommand) verify(name string) (r *backup.Reader, key []byte, err error) {
+func (c *restoreCommand) verify(name string) (r *backupfile.Reader, key []byte, err error) {
 	if key, err = readKeyFile("restore", c.keyFile); err != nil {
 		return nil, nil, err
 	}
@@ -129,7 +129,7 @@ func (c *restoreCommand) verify(name string) (r *backup.Reader, key []byte, err 
 		return nil, nil, config.Usagef("restore: --data is required, because this backup contains the hub key and TLS files; specify the first node's data directory")
 	}
 	if key != nil {
-		if err := r.Verify(key); errors.Is(err, backup.ErrUnsealed) {
+		if err := r.Verify(key); errors.Is(err, backupfile.ErrUnsealed) {
 			fmt.Fprintf(c.app.Stderr, "gemello: restore: %v; create a new backup with this version of gemello\n", err)
 		} else if err != nil {
 			return nil, nil, fmt.Errorf("restore: %w", err)
@@ -141,20 +141,20 @@ func (c *restoreCommand) verify(name string) (r *backup.Reader, key []byte, err 
 	return r, key, nil
 }
 
-func (c *restoreCommand) plan(ctx context.Context, file io.ReadSeeker, verified *backup.Reader) (*actors.RestorePlan, error) {
+func (c *restoreCommand) plan(ctx context.Context, file io.ReadSeeker, verified *backupfile.Reader) (*actors.RestorePlan, error) {
 	return actors.PlanRestore(ctx, actors.RestorePlanOptions{
-		Verified: verified, Open: func() (*backup.Reader, error) { return c.reread(file) },
+		Verified: verified, Open: func() (*backupfile.Reader, error) { return c.reread(file) },
 		Partitions: cmp.Or(int32(c.partitions), verified.Header.Partitions), Hold: c.hold, Now: time.Now(),
 		OwnedTopics: hub.OwnedTopics(features.All(features.Options{}), verified.Header.Hub),
 	})
 }
 
 // reread reads a backup from its beginning.
-func (c *restoreCommand) reread(file io.ReadSeeker) (*backup.Reader, error) {
+func (c *restoreCommand) reread(file io.ReadSeeker) (*backupfile.Reader, error) {
 	if _, err := file.Seek(0, io.SeekStart); err != nil {
 		return nil, fmt.Errorf("cannot read the backup a second time; save it as a regular file: %w", err)
 	}
-	return backup.NewReader(c.app.Progress.Reader(file))
+	return backupfile.NewReader(c.app.Progress.Reader(file))
 }
 
 // howToStart returns the commands that start a restored hub.

@@ -14,7 +14,7 @@ import (
 	"github.com/gemello/gemello/cmd/gemello/cmdtest"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/hubtest"
-	"github.com/gemello/gemello/persistence/backup"
+	"github.com/gemello/gemello/persistence/backupfile"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -140,8 +140,8 @@ func interruptRestore(t *testing.T, file, kafka string, log *eventlog.Log) {
 	defer from.Close()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	var in *backup.Reader // nil while the header is read
-	in, err = backup.NewReader(readFunc(func(p []byte) (int, error) {
+	var in *backupfile.Reader // nil while the header is read
+	in, err = backupfile.NewReader(readFunc(func(p []byte) (int, error) {
 		if in != nil && ctx.Err() == nil {
 			hubtest.Eventually(t, "the topics of the restore", func() bool {
 				_, err := log.Topic(ctx, eventlog.NamesOf("gemello").State)

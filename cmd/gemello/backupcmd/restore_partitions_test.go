@@ -28,7 +28,7 @@ import (
 	"github.com/gemello/gemello/hub/config/configtest"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/internal/dev/testbuild"
-	"github.com/gemello/gemello/persistence/backup"
+	"github.com/gemello/gemello/persistence/backupfile"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -50,7 +50,7 @@ func plannedTarget(t *testing.T, file string, partitions int) *backupcmd.Restore
 		t.Fatal(err)
 	}
 	plan, err := actors.PlanRestore(t.Context(), actors.RestorePlanOptions{
-		Verified: verified, Open: func() (*backup.Reader, error) { return backup.NewReader(openBackup(t, file)) },
+		Verified: verified, Open: func() (*backupfile.Reader, error) { return backupfile.NewReader(openBackup(t, file)) },
 		Partitions: cmp.Or(int32(partitions), verified.Header.Partitions), Now: time.Now(),
 		OwnedTopics: hub.OwnedTopics(features.All(features.Options{}), verified.Header.Hub),
 	})
@@ -64,14 +64,14 @@ func plannedTarget(t *testing.T, file string, partitions int) *backupcmd.Restore
 // renamed are replaced.
 func finishedBackup(t *testing.T, release string, renamed map[string]string) (file string) {
 	t.Helper()
-	in, err := backup.NewReader(openBackup(t, filepath.Join("..", "testdata", "released", release+".backup")))
+	in, err := backupfile.NewReader(openBackup(t, filepath.Join("..", "testdata", "released", release+".backup")))
 	if err != nil {
 		t.Fatal(err)
 	}
 	var edited bytes.Buffer
-	out, err := backup.NewWriter(&edited, &in.Header, []byte("k"))
+	out, err := backupfile.NewWriter(&edited, &in.Header, []byte("k"))
 	for err == nil {
-		var e *backup.Entry
+		var e *backupfile.Entry
 		if e, err = in.Next(); err != nil || e.Key == "/jlater" || strings.Contains(e.Key, "board-2") {
 			continue
 		}
@@ -268,7 +268,7 @@ func TestNoNodeStartsOnAnIncompleteRestore(t *testing.T) {
 	cancelled, cancel := context.WithCancel(t.Context())
 	cancel()
 	restore := func(ctx context.Context, target *backupcmd.RestoreTarget, from string) error {
-		in, err := backup.NewReader(openBackup(t, from))
+		in, err := backupfile.NewReader(openBackup(t, from))
 		if err != nil {
 			t.Fatal(err)
 		}

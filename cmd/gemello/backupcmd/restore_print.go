@@ -10,19 +10,19 @@ import (
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/internal/printable"
-	"github.com/gemello/gemello/persistence/backup"
+	"github.com/gemello/gemello/persistence/backupfile"
 )
 
 // print describes a restore that is complete, or a dry run.
-func (c *restoreCommand) print(name string, r *backup.Reader, plan *actors.RestorePlan) error {
+func (c *restoreCommand) print(name string, r *backupfile.Reader, plan *actors.RestorePlan) error {
 	if c.json {
 		header := r.Header
 		header.Partitions = plan.Partitions // scripts start the hub with this number
 		header.Warnings = slices.Concat(header.Warnings, plan.Warnings)
 		return (&cli.AdminFlags{App: c.app}).PrintJSON(struct {
 			File string `json:"file"`
-			backup.Header
-			backup.Summary
+			backupfile.Header
+			backupfile.Summary
 			Pending     *devices.RestoredWork      `json:"pending"`
 			DryRun      bool                       `json:"dryRun"`
 			Contents    devices.StateCounts        `json:"contents"`
@@ -78,7 +78,7 @@ func repartitionText(r *devices.RepartitionReport) string {
 }
 
 // notRestored lists what the old hub has and the restored hub lacks.
-func notRestored(h *backup.Header, plan *actors.RestorePlan) []string {
+func notRestored(h *backupfile.Header, plan *actors.RestorePlan) []string {
 	list := []string{
 		"changes that were made after the backup",
 		"telemetry and events, including those that consumers, sinks and webhooks have not received yet",

@@ -9,14 +9,14 @@ import (
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/cmd/gemello/cmdtest"
-	"github.com/gemello/gemello/persistence/backup"
+	"github.com/gemello/gemello/persistence/backupfile"
 )
 
 func TestARestoreGivesUpOnAStalledLog(t *testing.T) {
 	t.Parallel()
 	_, log := cmdtest.StartSharedLog(t)
 	file := filepath.Join("..", "testdata", "released", "8f530b4f.backup")
-	in, err := backup.NewReader(openBackup(t, file))
+	in, err := backupfile.NewReader(openBackup(t, file))
 	if err != nil {
 		t.Fatal(err)
 	}

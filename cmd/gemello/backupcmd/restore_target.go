@@ -16,7 +16,7 @@ import (
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/sockets"
 	"github.com/gemello/gemello/internal/wholefile"
-	"github.com/gemello/gemello/persistence/backup"
+	"github.com/gemello/gemello/persistence/backupfile"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/logserver"
 )
@@ -29,7 +29,7 @@ type RestoreTarget struct {
 	log     *eventlog.Log   // with kafka
 	Network sockets.Network // leads to Kafka; nil: the machine's
 	Logger  *slog.Logger
-	Header  *backup.Header
+	Header  *backupfile.Header
 	Plan    *actors.RestorePlan
 }
 
@@ -64,7 +64,7 @@ func (t *RestoreTarget) Prepare(key []byte) error {
 }
 
 // Restore fills the log, and then what the directory has besides.
-func (t *RestoreTarget) Restore(ctx context.Context, in *backup.Reader, key []byte) error {
+func (t *RestoreTarget) Restore(ctx context.Context, in *backupfile.Reader, key []byte) error {
 	fill := t.fillOwnLog
 	if t.Kafka != nil {
 		if err := t.openKafka(ctx); err != nil {
@@ -105,7 +105,7 @@ func (t *RestoreTarget) config() *config.Config {
 }
 
 // Fill writes the backup into a log.
-func (t *RestoreTarget) Fill(ctx context.Context, in *backup.Reader, o actors.RestoreOptions) error {
+func (t *RestoreTarget) Fill(ctx context.Context, in *backupfile.Reader, o actors.RestoreOptions) error {
 	o.File = func(name string, value []byte) error { return t.WriteFile(t.Header, name, value) }
 	o.Topics, o.Now, o.Plan = hub.TopicOptions(t.config()), time.Now(), t.Plan
 	if err := actors.Restore(ctx, in, o); err != nil {
@@ -115,7 +115,7 @@ func (t *RestoreTarget) Fill(ctx context.Context, in *backup.Reader, o actors.Re
 }
 
 // fillOwnLog starts a log in the directory and fills it.
-func (t *RestoreTarget) fillOwnLog(ctx context.Context, in *backup.Reader) (err error) {
+func (t *RestoreTarget) fillOwnLog(ctx context.Context, in *backupfile.Reader) (err error) {
 	server, err := logserver.Start(ctx, logserver.Options{
 		Dir: filepath.Join(t.Dir, "log"), Listener: logserver.NoSocket(), SyncWrites: true,
 		Reserved: hub.EmbeddedAccess(t.Header.Hub),
@@ -137,7 +137,7 @@ func (t *RestoreTarget) fillOwnLog(ctx context.Context, in *backup.Reader) (err 
 }
 
 // fillKafka fills a log that nodes share, or leaves it as it was.
-func (t *RestoreTarget) fillKafka(ctx context.Context, in *backup.Reader) error {
+func (t *RestoreTarget) fillKafka(ctx context.Context, in *backupfile.Reader) error {
 	if err := t.Fill(ctx, in, actors.RestoreOptions{Log: t.log}); err != nil {
 		return errors.Join(err, t.removeTopics(ctx))
 	}
@@ -146,7 +146,7 @@ func (t *RestoreTarget) fillKafka(ctx context.Context, in *backup.Reader) error 
 
 // WriteFile writes a file of the backup. The name is checked here, too: the backup is
 // read a second time, and may be another one by then.
-func (t *RestoreTarget) WriteFile(h *backup.Header, name string, value []byte) error {
+func (t *RestoreTarget) WriteFile(h *backupfile.Header, name string, value []byte) error {
 	if err := checkBackupFile(h, name); err != nil {
 		return err
 	}

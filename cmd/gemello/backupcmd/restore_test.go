@@ -20,7 +20,7 @@ import (
 	"github.com/gemello/gemello/hub/config/configtest"
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/hub/hubtest"
-	"github.com/gemello/gemello/persistence/backup"
+	"github.com/gemello/gemello/persistence/backupfile"
 )
 
 // Whoever can change a backup can make its checksums, too.
@@ -37,7 +37,7 @@ func TestARestoreWritesOnlyTheFilesThatBackupsHave(t *testing.T) {
 		{"pki/a/b", true, false}, {`pki/..\admin.token`, true, false}, {"/etc/x", true, false}, {"", true, false},
 	} {
 		dir := t.TempDir()
-		h := &backup.Header{Hub: "h", HubID: "07", Partitions: 1, WithKey: c.withKey, Positions: []backup.Position{{}}}
+		h := &backupfile.Header{Hub: "h", HubID: "07", Partitions: 1, WithKey: c.withKey, Positions: []backupfile.Position{{}}}
 		err := (&backupcmd.RestoreTarget{Dir: dir}).WriteFile(h, c.name, []byte("x"))
 		if (err == nil) != c.ok {
 			t.Errorf("%q, with key %v: %v", c.name, c.withKey, err)
@@ -46,9 +46,9 @@ func TestARestoreWritesOnlyTheFilesThatBackupsHave(t *testing.T) {
 			t.Errorf("%q was written: %v", c.name, entries)
 		}
 		var made bytes.Buffer
-		w, err := backup.NewWriter(&made, h, []byte("k"))
+		w, err := backupfile.NewWriter(&made, h, []byte("k"))
 		if err == nil {
-			err = w.Add(&backup.Entry{Kind: backup.KindFile, Key: c.name, Value: []byte("x")})
+			err = w.Add(&backupfile.Entry{Kind: backupfile.KindFile, Key: c.name, Value: []byte("x")})
 		}
 		if err == nil {
 			_, err = w.Close()

@@ -1,4 +1,4 @@
-// Package backup reads and writes backup files (docs/internals/formats/backup.md). A backup
+// Package backupfile reads and writes backup files (docs/internals/formats/backup.md). A backup
 // contains a header, the records of the state topic, the hub's settings, files from the data
 // directory, the state of alarms and actors, and a trailer.
 //
@@ -11,4 +11,4 @@
 //
 // Reading and writing are both streamed, with at most one frame in memory. The package does not
 // interpret the data that it stores.
-package backup
+package backupfile
