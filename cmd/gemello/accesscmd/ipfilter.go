@@ -1,8 +1,8 @@
 package accesscmd
 
 import (
-	"context"
 	"fmt"
+	"net/http"
 	"net/url"
 
 	"github.com/spf13/cobra"
@@ -24,10 +24,8 @@ func newIPFilterListCmd(a *cli.App) *cobra.Command {
 		Annotations: cli.ReadOnly(),
 	}
 	f := cli.AddAdminFlags(a, cmd)
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			return printRules(ctx, f, c, "GET", nil, nil)
-		})
+	cmd.RunE = func(*cobra.Command, []string) error {
+		return printRules(f, http.MethodGet, nil, nil)
 	}
 	return cmd
 }
@@ -42,44 +40,43 @@ func newIPFilterSetCmd(a *cli.App) *cobra.Command {
 	}
 	f := cli.AddAdminFlags(a, cmd)
 	force := cmd.Flags().Bool("force", false, "apply the rules even if they block your own address")
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
 		if _, err := ipfilter.Parse(args); err != nil {
 			return config.Usagef("ipfilter set: %v", err)
 		}
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			q := url.Values{}
-			if *force {
-				q.Set("force", "true")
-			}
-			return printRules(ctx, f, c, "PUT", q, map[string][]string{"rules": append([]string{}, args...)})
-		})
+		q := url.Values{}
+		if *force {
+			q.Set("force", "true")
+		}
+		return printRules(f, http.MethodPut, q, map[string][]string{"rules": append([]string{}, args...)})
 	}
 	return cmd
 }
 
-func printRules(ctx context.Context, f *cli.AdminFlags, c *cli.AdminClient, method string, q url.Values, body any) error {
-	var out struct{ Configured, Rules []string }
-	if err := c.Call(ctx, method, "/ip-filter", q, nil, body, &out); err != nil {
-		return err
+func printRules(f *cli.AdminFlags, method string, q url.Values, body any) error {
+	var out struct {
+		Configured []string `json:"configured"`
+		Rules      []string `json:"rules"`
 	}
-	if f.JSON {
-		return f.PrintJSON(map[string][]string{"configured": out.Configured, "rules": out.Rules})
-	}
-	for _, part := range []struct {
-		rules []string
-		note  string
-	}{{out.Configured, "  (from the configuration)"}, {out.Rules, ""}} {
-		for _, r := range part.rules {
-			if _, err := fmt.Fprintf(f.App.Stdout, "%s%s\n", printable.Text(r), part.note); err != nil {
-				return err
+	call := cli.Call{Method: method, Path: "/ip-filter", Query: q, Body: body, Into: &out, JSON: &out}
+	return f.CallAndPrint(call, func() error {
+		for _, part := range []struct {
+			rules []string
+			note  string
+		}{{out.Configured, "  (from the configuration)"}, {out.Rules, ""}} {
+			for _, r := range part.rules {
+				if _, err := fmt.Fprintf(f.App.Stdout, "%s%s\n", printable.Text(r), part.note); err != nil {
+					return err
+				}
 			}
 		}
-	}
-	switch {
-	case len(out.Configured)+len(out.Rules) == 0:
-		fmt.Fprintln(f.App.Stderr, "there are no IP filter rules, so any address can connect to the hub")
-	case len(out.Rules) == 0 && body != nil:
-		fmt.Fprintln(f.App.Stderr, "removed the rules set with this command; the rules from the configuration still apply")
-	}
-	return nil
+
+		switch {
+		case len(out.Configured)+len(out.Rules) == 0:
+			fmt.Fprintln(f.App.Stderr, "there are no IP filter rules, so any address can connect to the hub")
+		case len(out.Rules) == 0 && body != nil:
+			fmt.Fprintln(f.App.Stderr, "removed the rules set with this command; the rules from the configuration still apply")
+		}
+		return nil
+	})
 }

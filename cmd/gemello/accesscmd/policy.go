@@ -35,17 +35,12 @@ func newPolicyListCmd(a *cli.App) *cobra.Command {
 		Annotations: cli.ReadOnly(),
 	}
 	f := cli.AddAdminFlags(a, cmd)
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var out struct {
-				Policies []policySummary `json:"policies"`
-			}
-			if err := c.Call(ctx, "GET", "/policies", nil, nil, nil, &out); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintJSON(out.Policies)
-			}
+	cmd.RunE = func(*cobra.Command, []string) error {
+		var out struct {
+			Policies []policySummary `json:"policies"`
+		}
+		call := cli.Call{Method: http.MethodGet, Path: "/policies", Into: &out, JSON: &out.Policies}
+		return f.CallAndPrint(call, func() error {
 			w := cli.NewTable(a.Stdout)
 			fmt.Fprintln(w, "POLICY\tPERMISSIONS")
 			for _, p := range out.Policies {
@@ -125,8 +120,8 @@ func newPolicyDeleteCmd(a *cli.App) *cobra.Command {
 		Example: "gemello policy delete reports",
 	}
 	f := cli.AddAdminFlags(a, cmd)
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return f.DeleteNamed(cmd, policyPath(args[0]), args[0])
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
+		return f.DeleteNamed(policyPath(args[0]), args[0])
 	}
 	return cmd
 }
@@ -146,14 +141,9 @@ func newPolicyRotateCmd(a *cli.App) *cobra.Command {
 		if *slot != credential.Primary && *slot != credential.Secondary {
 			return &config.Error{Key: "--key", Value: *slot, Allowed: "primary or secondary"}
 		}
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var raw json.RawMessage
-			if err := c.Call(ctx, "POST", policyPath(args[0])+"/regenerate", nil, nil, map[string]string{"key": *slot}, &raw); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintRaw(raw)
-			}
+
+		call := cli.Call{Method: http.MethodPost, Path: policyPath(args[0]) + "/regenerate", Body: map[string]string{"key": *slot}}
+		return f.CallAndPrint(call, func() error {
 			_, err := fmt.Fprintf(a.Stdout, "policy %s has a new %s key; to get the new connection string, run: gemello policy show-connection-string --key %s%s %s\n", args[0], *slot, *slot, f.SameNode(cmd), cli.ShellOperand(args[0]))
 			return err
 		})
@@ -169,18 +159,13 @@ func newPolicyShowCmd(a *cli.App) *cobra.Command {
 	}
 	f := cli.AddAdminFlags(a, cmd)
 	slot := cmd.Flags().String("key", credential.Primary, "key to use: primary or secondary")
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var out struct {
-				ConnectionString string `json:"connectionString"`
-			}
-			q := url.Values{"policy": {args[0]}, "key": {*slot}}
-			if err := c.Call(ctx, "GET", "/connection-string", q, nil, nil, &out); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintJSON(out)
-			}
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
+		var out struct {
+			ConnectionString string `json:"connectionString"`
+		}
+		q := url.Values{"policy": {args[0]}, "key": {*slot}}
+		call := cli.Call{Method: http.MethodGet, Path: "/connection-string", Query: q, Into: &out, JSON: &out}
+		return f.CallAndPrint(call, func() error {
 			_, err := fmt.Fprintln(a.Stdout, out.ConnectionString)
 			return err
 		})

@@ -1,8 +1,8 @@
 package accesscmd
 
 import (
-	"context"
 	"fmt"
+	"net/http"
 	"net/url"
 	"strings"
 	"time"
@@ -54,7 +54,7 @@ func newUserCreateCmd(a *cli.App) *cobra.Command {
 		if len(u.Topics) > 0 && u.Role != users.Viewer && !u.Limited() {
 			return config.Usagef("user create: --topics applies only to --role viewer, or to an operator with --devices, because other users can copy any topic with a pipeline")
 		}
-		return printSecret(f, cmd, "/users", u, "created "+string(u.Role)+" %s")
+		return printSecret(f, "/users", u, "created "+string(u.Role)+" %s")
 	}
 	return cmd
 }
@@ -66,23 +66,18 @@ func newUserRotateCmd(a *cli.App) *cobra.Command {
 		Example: "gemello user rotate ana",
 	}
 	f := cli.AddAdminFlags(a, cmd)
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return printSecret(f, cmd, userPath(args[0])+"/rotate", nil, "replaced the secret of %s")
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
+		return printSecret(f, userPath(args[0])+"/rotate", nil, "replaced the secret of %s")
 	}
 	return cmd
 }
 
 // printSecret posts a request that generates a secret. Only the secret goes to standard output, so
 // that the output can be saved as a token file.
-func printSecret(f *cli.AdminFlags, cmd *cobra.Command, path string, body any, done string) error {
-	return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-		var u userInfo
-		if err := c.Call(ctx, "POST", path, nil, nil, body, &u); err != nil {
-			return err
-		}
-		if f.JSON {
-			return f.PrintJSON(u)
-		}
+func printSecret(f *cli.AdminFlags, path string, body any, done string) error {
+	var u userInfo
+	call := cli.Call{Method: http.MethodPost, Path: path, Body: body, Into: &u, JSON: &u}
+	return f.CallAndPrint(call, func() error {
 		printUserWarnings(f, u)
 		fmt.Fprintf(f.App.Stderr, done+"; save this secret now, because it cannot be shown again:\n", u.Name)
 		_, err := fmt.Fprintln(f.App.Stdout, u.Secret)
@@ -125,15 +120,10 @@ func newUserListCmd(a *cli.App) *cobra.Command {
 		Annotations: cli.ReadOnly(),
 	}
 	f := cli.AddAdminFlags(a, cmd)
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var out struct{ Users []userInfo }
-			if err := c.Call(ctx, "GET", "/users", nil, nil, nil, &out); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintJSON(out.Users)
-			}
+	cmd.RunE = func(*cobra.Command, []string) error {
+		var out struct{ Users []userInfo }
+		call := cli.Call{Method: http.MethodGet, Path: "/users", Into: &out, JSON: &out.Users}
+		return f.CallAndPrint(call, func() error {
 			w := cli.NewTable(a.Stdout)
 			fmt.Fprintln(w, "USER\tROLE\tTOPICS\tCREATED\tROTATED\tDEVICES")
 			for _, u := range out.Users {
@@ -156,8 +146,8 @@ func newUserDeleteCmd(a *cli.App) *cobra.Command {
 		Example: "gemello user delete ana",
 	}
 	f := cli.AddAdminFlags(a, cmd)
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return f.DeleteNamed(cmd, userPath(args[0]), args[0])
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
+		return f.DeleteNamed(userPath(args[0]), args[0])
 	}
 	return cmd
 }

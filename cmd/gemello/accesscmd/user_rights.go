@@ -1,8 +1,8 @@
 package accesscmd
 
 import (
-	"context"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -92,14 +92,10 @@ func newUserUpdateCmd(a *cli.App) *cobra.Command {
 		if len(change) == 0 {
 			return config.Usagef("user update: nothing to change; use --role, --topics, --devices, --writable-tags, or one of the --clear flags")
 		}
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var changed userInfo
-			if err := c.Call(ctx, "PATCH", userPath(u.Name), nil, nil, change, &changed); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintJSON(changed)
-			}
+
+		var changed userInfo
+		call := cli.Call{Method: http.MethodPatch, Path: userPath(u.Name), Body: change, Into: &changed, JSON: &changed}
+		return f.CallAndPrint(call, func() error {
 			printUserWarnings(f, changed)
 			_, err := fmt.Fprintf(a.Stdout, "updated %s %s; topics: %s; devices: %s\n", changed.Role, changed.Name, topicsOf(changed.User), devicesOf(changed.User))
 			return err

@@ -2,8 +2,8 @@ package accesscmd
 
 import (
 	"cmp"
-	"context"
 	"fmt"
+	"net/http"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -20,15 +20,10 @@ func newUserSessionsCmd(a *cli.App) *cobra.Command {
 		Annotations: cli.ReadOnly(),
 	}
 	f := cli.AddAdminFlags(a, cmd)
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var out struct{ Sessions []access.Session }
-			if err := c.Call(ctx, "GET", "/sessions", nil, nil, nil, &out); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintJSON(out.Sessions)
-			}
+	cmd.RunE = func(*cobra.Command, []string) error {
+		var out struct{ Sessions []access.Session }
+		call := cli.Call{Method: http.MethodGet, Path: "/sessions", Into: &out, JSON: &out.Sessions}
+		return f.CallAndPrint(call, func() error {
 			w := cli.NewTable(a.Stdout)
 			fmt.Fprintln(w, "USER\tROLE\tKIND\tADDRESS\tSIGNED IN\tLAST USED\tEXPIRES")
 			for _, s := range out.Sessions {
@@ -51,15 +46,10 @@ func newUserSignOutCmd(a *cli.App) *cobra.Command {
 		Example: "gemello user sign-out ana\ngemello user sign-out sso:ana@example.com",
 	}
 	f := cli.AddAdminFlags(a, cmd)
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var out access.SignedOut
-			if err := c.Call(ctx, "DELETE", userPath(args[0])+"/sessions", nil, nil, nil, &out); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintJSON(out)
-			}
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
+		var out access.SignedOut
+		call := cli.Call{Method: http.MethodDelete, Path: userPath(args[0]) + "/sessions", Into: &out, JSON: &out}
+		return f.CallAndPrint(call, func() error {
 			_, err := fmt.Fprintf(a.Stdout, "signed out %s (sessions and logins ended: %d)\n%s\n", cli.VisibleArgs([]any{out.User, out.Ended, out.Next})...)
 			return err
 		})

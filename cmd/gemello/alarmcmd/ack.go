@@ -204,8 +204,15 @@ func newAlarmUnmuteCmd(a *cli.App) *cobra.Command {
 
 // muteAlarm mutes an alarm, or the rule if key is empty, and prints the result.
 func muteAlarm(f *cli.AdminFlags, rule, key, duration string) error {
-	return cli.CallAndPrint(f, http.MethodPost, "/alarms/mute", nil, alarmapi.Mute{Rule: rule, Key: key, For: duration}, func(w io.Writer, m *alarmapi.Muted) error {
-		_, err := io.WriteString(w, describeMute(rule, key, *m))
+	var m alarmapi.Muted
+	call := cli.Call{
+		Method: http.MethodPost,
+		Path:   "/alarms/mute",
+		Body:   alarmapi.Mute{Rule: rule, Key: key, For: duration},
+		Into:   &m,
+	}
+	return f.CallAndPrint(call, func() error {
+		_, err := io.WriteString(f.App.Stdout, describeMute(rule, key, m))
 		return err
 	})
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"io"
 	"net/http"
 	"net/url"
 	"strings"
@@ -133,8 +132,11 @@ func newAlarmTopicCmd(a *cli.App) *cobra.Command {
 		if len(args) == 1 {
 			method, prefix, body = http.MethodPut, "the hub writes alarm events to the topic ", alarmapi.Topic{Topic: args[0]}
 		}
-		return cli.CallAndPrint(f, method, "/alarms/topic", nil, body, func(w io.Writer, t *alarmapi.Topic) error {
-			_, err := fmt.Fprintln(w, prefix+printable.Text(t.Topic))
+
+		var t alarmapi.Topic
+		call := cli.Call{Method: method, Path: "/alarms/topic", Body: body, Into: &t}
+		return f.CallAndPrint(call, func() error {
+			_, err := fmt.Fprintln(a.Stdout, prefix+printable.Text(t.Topic))
 			return err
 		})
 	}

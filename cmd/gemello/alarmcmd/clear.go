@@ -2,7 +2,6 @@ package alarmcmd
 
 import (
 	"fmt"
-	"io"
 	"net/http"
 
 	"github.com/spf13/cobra"
@@ -31,8 +30,10 @@ func newAlarmClearCmd(a *cli.App) *cobra.Command {
 		if len(in.Note) > alarm.MaxNoteBytes {
 			return config.Usagef("alarm clear: --note has %d bytes, and the limit is %d", len(in.Note), alarm.MaxNoteBytes)
 		}
-		return cli.CallAndPrint(f, http.MethodPost, "/alarms/clear", nil, &in, func(w io.Writer, _ *alarm.Alarm) error {
-			_, err := fmt.Fprintln(w, "cleared", alarmName(in.Rule, in.Key))
+
+		call := cli.Call{Method: http.MethodPost, Path: "/alarms/clear", Body: &in, Into: new(alarm.Alarm)}
+		return f.CallAndPrint(call, func() error {
+			_, err := fmt.Fprintln(a.Stdout, "cleared", alarmName(in.Rule, in.Key))
 			return err
 		})
 	}

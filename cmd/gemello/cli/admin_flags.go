@@ -127,26 +127,22 @@ func (f *AdminFlags) PrintJSON(v any) error {
 }
 
 // DeleteNamed deletes what path is the place of and says so.
-func (f *AdminFlags) DeleteNamed(cmd *cobra.Command, path, name string) error {
-	return f.DeleteNamedWith(cmd, path, nil, name)
+func (f *AdminFlags) DeleteNamed(path, name string) error {
+	return f.DeleteNamedWith(path, nil, name)
 }
 
 // DeleteNamedWith is DeleteNamed with query parameters.
-func (f *AdminFlags) DeleteNamedWith(cmd *cobra.Command, path string, q url.Values, name string) error {
-	return f.WithClient(cmd, func(ctx context.Context, c *AdminClient) error {
-		if err := c.Call(ctx, "DELETE", path, q, nil, nil, nil); err != nil {
-			return err
-		}
-		return f.printDeleted(name)
-	})
+func (f *AdminFlags) DeleteNamedWith(path string, q url.Values, name string) error {
+	return f.CallAndPrint(f.deletion(path, q, name))
 }
 
-func (f *AdminFlags) printDeleted(name string) error {
-	if f.JSON {
-		return f.PrintJSON(map[string]string{"deleted": name})
+// deletion returns the call that deletes an object, and the function that confirms it.
+func (f *AdminFlags) deletion(path string, q url.Values, name string) (Call, func() error) {
+	call := Call{Method: http.MethodDelete, Path: path, Query: q, JSON: map[string]string{"deleted": name}}
+	return call, func() error {
+		_, err := fmt.Fprintf(f.App.Stdout, "deleted %s\n", name)
+		return err
 	}
-	_, err := fmt.Fprintf(f.App.Stdout, "deleted %s\n", name)
-	return err
 }
 
 // PrintRaw writes JSON as it was answered, indented.

@@ -7,6 +7,9 @@
 // --admin, or through the run.json file in its data directory, and return an [AdminClient]. A
 // [ReadOnly] command can also find the user's only running node.
 //
+// A command that makes one call describes it as a [Call], for [AdminFlags.CallAndPrint] or
+// [AdminFlags.EditAndPrint]. Other commands get their client from [AdminFlags.WithClient].
+//
 // The other files read input and secrets, print tables and progress, and hold the flags and calls that
 // several groups of commands need.
 package cli

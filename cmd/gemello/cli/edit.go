@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -52,6 +53,20 @@ func (f *AdminFlags) Edit(ctx context.Context, c *AdminClient, method, path stri
 	return response.Effects, err
 }
 
+// PrintEdit prints the result of an edit, and then its effects. With --json, the result is asJSON; otherwise
+// show prints it. A dry run has no result.
+func (f *AdminFlags) PrintEdit(effects []*resource.Effect, asJSON any, show func() error) error {
+	var err error
+	switch {
+	case f.DryRun:
+	case f.JSON:
+		err = f.printValue(asJSON)
+	default:
+		err = show()
+	}
+	return cmp.Or(err, f.PrintEffects(effects))
+}
+
 // PrintEffects prints the changed settings and the warnings of an edit, below the command's own line. After a dry
 // run, it prints all that the command has to say.
 func (f *AdminFlags) PrintEffects(effects []*resource.Effect) error {
@@ -72,16 +87,7 @@ func (f *AdminFlags) PrintEffects(effects []*resource.Effect) error {
 
 // DeleteResource deletes the resource that a path names, and says what that breaks.
 func (f *AdminFlags) DeleteResource(path string, q url.Values, name string) error {
-	return f.WithClient(f.Cmd, func(ctx context.Context, c *AdminClient) error {
-		effects, err := f.Edit(ctx, c, http.MethodDelete, path, q, nil, nil)
-		if err == nil && !f.DryRun {
-			err = f.printDeleted(name)
-		}
-		if err != nil {
-			return err
-		}
-		return f.PrintEffects(effects)
-	})
+	return f.EditAndPrint(f.deletion(path, q, name))
 }
 
 // Warn prints warnings, each on one line.

@@ -92,24 +92,6 @@ func (f *AdminFlags) PrintRows(each func(visit func(json.RawMessage) error) erro
 	return f.PrintJSON(all)
 }
 
-// CallAndPrint makes one admin call, and prints the response as JSON or with show.
-func CallAndPrint[T any](f *AdminFlags, method, path string, q url.Values, body any, show func(io.Writer, *T) error) error {
-	return f.WithClient(f.Cmd, func(ctx context.Context, c *AdminClient) error {
-		var raw json.RawMessage
-		if err := c.Call(ctx, method, path, q, nil, body, &raw); err != nil {
-			return err
-		}
-		if f.JSON {
-			return f.PrintRaw(raw)
-		}
-		var response T
-		if err := json.Unmarshal(raw, &response); err != nil {
-			return fmt.Errorf("cannot decode the response to %s %s: %w", method, path, err)
-		}
-		return show(f.App.Stdout, &response)
-	})
-}
-
 // PrintDetails prints an object as JSON, or as the pairs of a label and a value that rows returns.
 // It leaves out pairs without a value.
 func PrintDetails[T any](f *AdminFlags, raw json.RawMessage, rows func(*T) [][2]string) error {
@@ -120,8 +102,13 @@ func PrintDetails[T any](f *AdminFlags, raw json.RawMessage, rows func(*T) [][2]
 	if err := json.Unmarshal(raw, &object); err != nil {
 		return fmt.Errorf("cannot decode the node's response: %w", err)
 	}
-	w := NewTable(f.App.Stdout)
-	for _, row := range rows(&object) {
+	return PrintPairs(f.App.Stdout, rows(&object))
+}
+
+// PrintPairs prints pairs of a label and a value as a table. It leaves out pairs without a value.
+func PrintPairs(out io.Writer, rows [][2]string) error {
+	w := NewTable(out)
+	for _, row := range rows {
 		if row[1] != "" {
 			w.Printf("%s\t%s\n", row[0], row[1])
 		}

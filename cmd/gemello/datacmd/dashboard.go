@@ -164,15 +164,10 @@ func newDashboardListCmd(a *cli.App) *cobra.Command {
 		Annotations: cli.ReadOnly(),
 	}
 	f := cli.AddAdminFlags(a, cmd)
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var out struct{ Dashboards []dashboardapi.Summary }
-			if err := c.Call(ctx, http.MethodGet, "/dashboards", nil, nil, nil, &out); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintJSON(out.Dashboards)
-			}
+	cmd.RunE = func(*cobra.Command, []string) error {
+		var out struct{ Dashboards []dashboardapi.Summary }
+		call := cli.Call{Method: http.MethodGet, Path: "/dashboards", Into: &out, JSON: &out.Dashboards}
+		return f.CallAndPrint(call, func() error {
 			w := cli.NewTable(a.Stdout)
 			fmt.Fprintln(w, "NAME\tTITLE\tPANELS\tUPDATED")
 			for _, d := range out.Dashboards {

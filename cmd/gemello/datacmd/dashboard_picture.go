@@ -75,14 +75,10 @@ func newDashboardDownloadCmd(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var picture catalog.Picture
-			if err := c.Call(ctx, http.MethodGet, path, nil, nil, nil, &picture); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintJSON(picture)
-			}
+
+		var picture catalog.Picture
+		call := cli.Call{Method: http.MethodGet, Path: path, Into: &picture, JSON: &picture}
+		return f.CallAndPrint(call, func() error {
 			_, err := a.Stdout.Write(picture.Data)
 			return err
 		})

@@ -69,14 +69,10 @@ func newHistoryDeleteCmd(a *cli.App) *cobra.Command {
 		if err := device.ValidID(args[0]); err != nil {
 			return config.Usagef("%s: %v", cli.CommandName(cmd), err)
 		}
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var out editapi.Deleted
-			if err := c.Call(ctx, http.MethodDelete, cli.DevicePath(args[0])+"/history", nil, nil, nil, &out); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintJSON(out)
-			}
+
+		var out editapi.Deleted
+		call := cli.Call{Method: http.MethodDelete, Path: cli.DevicePath(args[0]) + "/history", Into: &out, JSON: &out}
+		return f.CallAndPrint(call, func() error {
 			fmt.Fprintf(a.Stdout, "deleted the history and the latest values of %s up to %s\n", args[0], out.Through.Format(time.RFC3339))
 			if !out.Registered {
 				fmt.Fprintf(a.Stderr, "warning: no device has the ID %s; unless you have deleted that device, check the spelling\n", args[0])
@@ -93,15 +89,10 @@ func newHistoryImportsCmd(a *cli.App) *cobra.Command {
 		Example: "gemello history imports",
 	}
 	f := cli.AddAdminFlags(a, cmd)
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var out editapi.List
-			if err := c.Call(ctx, http.MethodGet, "/history/imports", nil, nil, nil, &out); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintJSON(out)
-			}
+	cmd.RunE = func(*cobra.Command, []string) error {
+		var out editapi.List
+		call := cli.Call{Method: http.MethodGet, Path: "/history/imports", Into: &out, JSON: &out}
+		return f.CallAndPrint(call, func() error {
 			w := cli.NewTable(a.Stdout)
 			fmt.Fprintln(w, "ID\tIMPORTED\tFILE\tADDED\tRAW\tFROM\tTO\tEXPIRES")
 			for _, im := range out.Imports {

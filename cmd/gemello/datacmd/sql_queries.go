@@ -1,10 +1,9 @@
 package datacmd
 
 import (
-	"context"
-	"encoding/json"
 	"fmt"
 	"io"
+	"net/http"
 	"net/url"
 	"strings"
 	"time"
@@ -35,19 +34,15 @@ func newSQLListCmd(a *cli.App) *cobra.Command {
 		Annotations: cli.ReadOnly(),
 	}
 	f := cli.AddAdminFlags(a, cmd)
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var raw json.RawMessage
-			if err := c.Call(ctx, "GET", "/sql/queries", nil, nil, nil, &raw); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintRaw(raw)
-			}
-			var list running.List
-			if err := json.Unmarshal(raw, &list); err != nil {
-				return fmt.Errorf("cannot decode the list of queries in the node's response: %w", err)
-			}
+	cmd.RunE = func(*cobra.Command, []string) error {
+		var list running.List
+		call := cli.Call{
+			Method:  http.MethodGet,
+			Path:    "/sql/queries",
+			Into:    &list,
+			Subject: "the list of queries in the node's response",
+		}
+		return f.CallAndPrint(call, func() error {
 			cli.WarnOfUnlistedNodes(a.Stderr, list.MissingNodes)
 			if list.Omitted > 0 {
 				fmt.Fprintf(a.Stderr, "warning: the list is too long, and omits %d of the waiting queries\n", list.Omitted)
@@ -80,15 +75,10 @@ func newSQLCancelCmd(a *cli.App) *cobra.Command {
 		Example: "gemello sql cancel k3vq7m2xwa",
 	}
 	f := cli.AddAdminFlags(a, cmd)
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var q running.Query
-			if err := c.Call(ctx, "DELETE", "/sql/queries/"+url.PathEscape(args[0]), nil, nil, nil, &q); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintJSON(q)
-			}
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
+		var q running.Query
+		call := cli.Call{Method: http.MethodDelete, Path: "/sql/queries/" + url.PathEscape(args[0]), Into: &q, JSON: &q}
+		return f.CallAndPrint(call, func() error {
 			_, err := fmt.Fprintf(a.Stdout, "canceled query %s of user %s on node %s\n", cli.VisibleArgs([]any{q.ID, q.User, q.Node})...)
 			return err
 		})

@@ -97,15 +97,10 @@ func newTypeListCmd(a *cli.App) *cobra.Command {
 		Annotations: cli.ReadOnly(),
 	}
 	f := cli.AddAdminFlags(a, cmd)
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var out struct{ Types []typeapi.Summary }
-			if err := c.Call(ctx, http.MethodGet, "/types", nil, nil, nil, &out); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintJSON(out.Types)
-			}
+	cmd.RunE = func(*cobra.Command, []string) error {
+		var out struct{ Types []typeapi.Summary }
+		call := cli.Call{Method: http.MethodGet, Path: "/types", Into: &out, JSON: &out.Types}
+		return f.CallAndPrint(call, func() error {
 			w := cli.NewTable(a.Stdout)
 			fmt.Fprintln(w, "NAME\tPRIORITY\tFIELDS\tDRIVERS\tUPDATED\tDEVICES")
 			for _, t := range out.Types {

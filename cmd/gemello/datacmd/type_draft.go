@@ -1,7 +1,6 @@
 package datacmd
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"net/http"
@@ -35,14 +34,16 @@ func newTypeSuggestCmd(a *cli.App) *cobra.Command {
 		if err := cli.Typed("--devices", *devices); err != nil {
 			return err
 		}
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var d draft.Draft
-			if err := c.Call(ctx, http.MethodGet, "/type-suggestion", url.Values{"devices": {*devices}, "name": {*name}}, nil, nil, &d); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintJSON(d)
-			}
+
+		var d draft.Draft
+		call := cli.Call{
+			Method: http.MethodGet,
+			Path:   "/type-suggestion",
+			Query:  url.Values{"devices": {*devices}, "name": {*name}},
+			Into:   &d,
+			JSON:   &d,
+		}
+		return f.CallAndPrint(call, func() error {
 			return printDraft(a, &d)
 		})
 	}

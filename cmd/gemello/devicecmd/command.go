@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -31,7 +32,7 @@ func newCommandSendCmd(a *cli.App) *cobra.Command {
 	f := cli.AddAdminFlags(a, cmd)
 	f.AddPositionFlags(cmd)
 	m, module := addMessageFlags(cmd), addModuleFlag(cmd)
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
 		in, err := m.message("command send")
 		if err != nil {
 			return err
@@ -43,16 +44,18 @@ func newCommandSendCmd(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var sent struct {
-				Sequence int64 `json:"sequenceNumber"`
-			}
-			if err := c.Call(ctx, "POST", commandsPath(args[0], *module), nil, nil, json.RawMessage(request), &sent); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintJSON(sent)
-			}
+
+		var sent struct {
+			Sequence int64 `json:"sequenceNumber"`
+		}
+		call := cli.Call{
+			Method: http.MethodPost,
+			Path:   commandsPath(args[0], *module),
+			Body:   json.RawMessage(request),
+			Into:   &sent,
+			JSON:   &sent,
+		}
+		return f.CallAndPrint(call, func() error {
 			_, err := fmt.Fprintf(a.Stdout, "queued the message for %s with sequence number %d\n", args[0], sent.Sequence)
 			return err
 		})

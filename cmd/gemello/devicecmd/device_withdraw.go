@@ -1,7 +1,6 @@
 package devicecmd
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"net/http"
@@ -25,16 +24,11 @@ func newDeviceWithdrawCmd(a *cli.App) *cobra.Command {
 	}
 	f := cli.AddAdminFlags(a, cmd)
 	module := addModuleFlag(cmd)
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var out typeapi.Withdrawn
-			path := cli.DevicePath(args[0]) + "/fields/" + url.PathEscape(args[1])
-			if err := c.Call(ctx, http.MethodDelete, path, cli.ModuleParameter(*module), nil, nil, &out); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintJSON(out)
-			}
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
+		var out typeapi.Withdrawn
+		path := cli.DevicePath(args[0]) + "/fields/" + url.PathEscape(args[1])
+		call := cli.Call{Method: http.MethodDelete, Path: path, Query: cli.ModuleParameter(*module), Into: &out, JSON: &out}
+		return f.CallAndPrint(call, func() error {
 			for _, warning := range out.Warnings {
 				fmt.Fprintln(a.Stderr, "warning:", config.OneLine(warning))
 			}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"net/http"
 	"net/url"
 	"path"
 	"slices"
@@ -156,12 +157,12 @@ func newFileDeleteCmd(a *cli.App) *cobra.Command {
 	}
 	f := cli.AddAdminFlags(a, cmd)
 	force := cmd.Flags().Bool("force", false, "delete the file even if a storage client holds a lease on it")
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
 		target := filePath(args[0])
 		if *force {
 			target += "?force=true"
 		}
-		return f.DeleteNamed(cmd, target, args[0])
+		return f.DeleteNamed(target, args[0])
 	}
 	return cmd
 }
@@ -176,22 +177,18 @@ func newFileURLCmd(a *cli.App) *cobra.Command {
 	f := cli.AddAdminFlags(a, cmd)
 	valid := cmd.Flags().Duration("for", time.Hour, "how long the URL is valid, at most 168h")
 	write := cmd.Flags().Bool("write", false, "also allow the URL to overwrite the file")
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
 		if *valid < time.Second || *valid > 7*24*time.Hour {
 			return config.Usagef("invalid value %s for --for; use a duration from 1s to 168h", *valid)
 		}
 		q := url.Values{"seconds": {strconv.Itoa(int(valid.Seconds()))}, "write": {strconv.FormatBool(*write)}}
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var out struct {
-				URL     string    `json:"url"`
-				Expires time.Time `json:"expires"`
-			}
-			if err := c.Call(ctx, "GET", filePath(args[0])+"/url", q, nil, nil, &out); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintJSON(out)
-			}
+
+		var out struct {
+			URL     string    `json:"url"`
+			Expires time.Time `json:"expires"`
+		}
+		call := cli.Call{Method: http.MethodGet, Path: filePath(args[0]) + "/url", Query: q, Into: &out, JSON: &out}
+		return f.CallAndPrint(call, func() error {
 			_, err := fmt.Fprintln(a.Stdout, out.URL)
 			return err
 		})
@@ -209,13 +206,8 @@ func newFileRotateKeyCmd(a *cli.App) *cobra.Command {
 	}
 	f := cli.AddAdminFlags(a, cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			if err := c.Call(ctx, "POST", "/files-key/regenerate", nil, nil, nil, nil); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintJSON(map[string]bool{"rotated": true})
-			}
+		call := cli.Call{Method: http.MethodPost, Path: "/files-key/regenerate", JSON: map[string]bool{"rotated": true}}
+		return f.CallAndPrint(call, func() error {
 			_, err := fmt.Fprintln(a.Stdout, "replaced the storage account key; to get the new connection string, run: gemello connection-string --files"+f.SameNode(cmd))
 			return err
 		})

@@ -123,8 +123,8 @@ func newIndexDropCmd(a *cli.App) *cobra.Command {
 		Example: "gemello index drop tags.site",
 	}
 	f := cli.AddAdminFlags(a, cmd)
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return f.DeleteNamed(cmd, "/indexes/"+url.PathEscape(args[0]), args[0])
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
+		return f.DeleteNamed("/indexes/"+url.PathEscape(args[0]), args[0])
 	}
 	return cmd
 }

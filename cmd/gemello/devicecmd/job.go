@@ -139,14 +139,9 @@ func newJobCreateMessageCmd(a *cli.App) *cobra.Command {
 
 func createJob(f *cli.AdminFlags, cmd *cobra.Command, id string, doc map[string]any) error {
 	f.WarnAbout("", conditions.Target, cmd.Flag("where").Value.String())
-	return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-		var made json.RawMessage
-		if err := c.Call(ctx, "PUT", jobPath(id), nil, nil, doc, &made); err != nil {
-			return err
-		}
-		if f.JSON {
-			return f.PrintRaw(made)
-		}
+
+	call := cli.Call{Method: http.MethodPut, Path: jobPath(id), Body: doc}
+	return f.CallAndPrint(call, func() error {
 		_, err := fmt.Fprintf(f.App.Stdout, "created job %s; to see its progress, run: gemello job show%s %s\n", id, f.SameNode(cmd), cli.ShellOperand(id))
 		return err
 	})
@@ -203,29 +198,14 @@ func newJobCancelCmd(a *cli.App) *cobra.Command {
 func printJob(a *cli.App, cmd *cobra.Command, method, suffix string) *cobra.Command {
 	f := cli.AddAdminFlags(a, cmd)
 	f.AddPositionFlags(cmd)
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var raw json.RawMessage
-			if err := c.Call(ctx, method, jobPath(args[0])+suffix, nil, nil, nil, &raw); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintRaw(raw)
-			}
-			var j jobSummary
-			if err := json.Unmarshal(raw, &j); err != nil {
-				return fmt.Errorf("cannot decode job %s: %w", args[0], err)
-			}
-			w := cli.NewTable(a.Stdout)
-			for _, row := range [][2]string{
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
+		var j jobSummary
+		call := cli.Call{Method: method, Path: jobPath(args[0]) + suffix, Into: &j, Subject: "job " + args[0]}
+		return f.CallAndPrint(call, func() error {
+			return cli.PrintPairs(a.Stdout, [][2]string{
 				{"job", j.JobID}, {"type", j.Type}, {"status", j.Status}, {"condition", j.QueryCondition}, {"group", j.Group},
 				{"created", j.CreatedTime}, {"start", j.StartTime}, {"end", j.EndTime}, {"failure", j.FailureReason}, {"devices", j.devices()},
-			} {
-				if row[1] != "" {
-					w.Printf("%s\t%s\n", row[0], row[1])
-				}
-			}
-			return w.Flush()
+			})
 		})
 	}
 	return cmd

@@ -2,9 +2,8 @@ package devicecmd
 
 import (
 	"cmp"
-	"context"
-	"encoding/json"
 	"fmt"
+	"net/http"
 	"net/url"
 	"strconv"
 	"time"
@@ -31,7 +30,7 @@ func NewRefusalsCmd(a *cli.App) *cobra.Command {
 	f := cli.AddAdminFlags(a, cmd)
 	limit := cmd.Flags().Int("limit", 20, "maximum number of entries to print; a node keeps the latest 1000")
 	cmd.ValidArgsFunction = a.Complete(cli.ListedDevices)
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
 		if *limit < 1 {
 			return config.Usagef("invalid value %d for --limit; use 1 or more", *limit)
 		}
@@ -39,22 +38,21 @@ func NewRefusalsCmd(a *cli.App) *cobra.Command {
 		if len(args) > 0 {
 			q.Set("device", args[0])
 		}
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var raw json.RawMessage
-			if err := c.Call(ctx, "GET", "/refusals", q, nil, nil, &raw); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintRaw(raw)
-			}
-			var list struct{ Refusals []api.RefusedSignIn }
-			if err := json.Unmarshal(raw, &list); err != nil {
-				return fmt.Errorf("cannot decode the list of rejected and disconnected devices: %w", err)
-			}
+
+		var list struct{ Refusals []api.RefusedSignIn }
+		call := cli.Call{
+			Method:  http.MethodGet,
+			Path:    "/refusals",
+			Query:   q,
+			Into:    &list,
+			Subject: "the list of rejected and disconnected devices",
+		}
+		return f.CallAndPrint(call, func() error {
 			if len(list.Refusals) == 0 {
 				_, err := fmt.Fprintln(a.Stdout, "this node has no rejected connections to show")
 				return err
 			}
+
 			w := cli.NewTable(a.Stdout)
 			fmt.Fprintln(w, "LAST SEEN\tCOUNT\tDEVICE\tLISTENER\tADDRESS\tREASON")
 			for _, r := range list.Refusals {

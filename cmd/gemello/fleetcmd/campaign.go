@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"net/url"
 
@@ -85,10 +84,14 @@ func newCampaignCreateCmd(a *cli.App) *cobra.Command {
 		f.WarnAbout("", conditions.Target, r.Where)
 		f.WarnAbout("--confirm: ", conditions.Confirm, r.Confirm)
 		if *dryRun {
-			return cli.CallAndPrint(f, http.MethodPost, "/campaign-plan", nil, r, printCampaignPlan)
+			var plan campaignapi.Plan
+			call := cli.Call{Method: http.MethodPost, Path: "/campaign-plan", Body: r, Into: &plan}
+			return f.CallAndPrint(call, func() error { return printCampaignPlan(a.Stdout, &plan) })
 		}
-		return cli.CallAndPrint(f, http.MethodPut, campaignPath(id), nil, r, func(w io.Writer, _ *campaignapi.Campaign) error {
-			_, err := fmt.Fprintf(w, "created campaign %s; to see its progress, run: gemello campaign show%s %s\n", id, f.SameNode(cmd), cli.ShellOperand(id))
+
+		call := cli.Call{Method: http.MethodPut, Path: campaignPath(id), Body: r, Into: new(campaignapi.Campaign)}
+		return f.CallAndPrint(call, func() error {
+			_, err := fmt.Fprintf(a.Stdout, "created campaign %s; to see its progress, run: gemello campaign show%s %s\n", id, f.SameNode(cmd), cli.ShellOperand(id))
 			return err
 		})
 	}
@@ -103,10 +106,13 @@ func newCampaignCallCmd(a *cli.App, name, short, more string) *cobra.Command {
 		cmd.Annotations = cli.ReadOnly()
 	}
 	cmd.RunE = func(_ *cobra.Command, args []string) error {
-		if name == "show" {
-			return cli.CallAndPrint(f, http.MethodGet, campaignPath(args[0]), nil, nil, printCampaign)
+		var campaign campaignapi.Campaign
+		call := cli.Call{Method: http.MethodGet, Path: campaignPath(args[0]), Into: &campaign}
+		if name != "show" {
+			call.Method = http.MethodPost
+			call.Path += "/" + name
 		}
-		return cli.CallAndPrint(f, http.MethodPost, campaignPath(args[0])+"/"+name, nil, nil, printCampaign)
+		return f.CallAndPrint(call, func() error { return printCampaign(a.Stdout, &campaign) })
 	}
 	return cmd
 }
@@ -124,7 +130,10 @@ func newCampaignResumeCmd(a *cli.App) *cobra.Command {
 		if err := r.Check(); err != nil {
 			return flagMistake(cmd, err)
 		}
-		return cli.CallAndPrint(f, http.MethodPost, campaignPath(args[0])+"/resume", nil, r, printCampaign)
+
+		var campaign campaignapi.Campaign
+		call := cli.Call{Method: http.MethodPost, Path: campaignPath(args[0]) + "/resume", Body: r, Into: &campaign}
+		return f.CallAndPrint(call, func() error { return printCampaign(a.Stdout, &campaign) })
 	}
 	return cmd
 }
@@ -145,15 +154,16 @@ func newCampaignListCmd(a *cli.App) *cobra.Command {
 	}
 	f := cli.AddAdminFlags(a, cmd)
 	status := cmd.Flags().String("status", "", "list only campaigns with this status: running, paused, halted, completed or cancelled")
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var list campaignapi.List
-			if err := c.Call(ctx, http.MethodGet, "/campaigns", statusQuery(*status), nil, nil, &list); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintJSON(list.Campaigns)
-			}
+	cmd.RunE = func(*cobra.Command, []string) error {
+		var list campaignapi.List
+		call := cli.Call{
+			Method: http.MethodGet,
+			Path:   "/campaigns",
+			Query:  statusQuery(*status),
+			Into:   &list,
+			JSON:   &list.Campaigns,
+		}
+		return f.CallAndPrint(call, func() error {
 			return printCampaignList(a.Stdout, list.Campaigns)
 		})
 	}

@@ -219,19 +219,10 @@ func newConfigurationListCmd(a *cli.App) *cobra.Command {
 		Annotations: cli.ReadOnly(),
 	}
 	f := cli.AddAdminFlags(a, cmd)
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var raw json.RawMessage
-			if err := c.Call(ctx, "GET", "/configurations", nil, nil, nil, &raw); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintRaw(raw)
-			}
-			var all []configurationSummary
-			if err := json.Unmarshal(raw, &all); err != nil {
-				return fmt.Errorf("cannot decode the list of configurations: %w", err)
-			}
+	cmd.RunE = func(*cobra.Command, []string) error {
+		var all []configurationSummary
+		call := cli.Call{Method: http.MethodGet, Path: "/configurations", Into: &all, Subject: "the list of configurations"}
+		return f.CallAndPrint(call, func() error {
 			w := cli.NewTable(a.Stdout)
 			fmt.Fprintln(w, "CONFIGURATION\tPRIORITY\tTARGETED\tAPPLIED\tTARGET")
 			for i := range all {
@@ -252,19 +243,10 @@ func newConfigurationShowCmd(a *cli.App) *cobra.Command {
 		Annotations:       cli.ReadOnly(),
 	}
 	f := cli.AddAdminFlags(a, cmd)
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var raw json.RawMessage
-			if err := c.Call(ctx, "GET", configurationPath(args[0]), nil, nil, nil, &raw); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintRaw(raw)
-			}
-			var v configurationSummary
-			if err := json.Unmarshal(raw, &v); err != nil {
-				return fmt.Errorf("cannot decode configuration %s: %w", args[0], err)
-			}
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
+		var v configurationSummary
+		call := cli.Call{Method: http.MethodGet, Path: configurationPath(args[0]), Into: &v, Subject: "configuration " + args[0]}
+		return f.CallAndPrint(call, func() error {
 			return v.print(a.Stdout)
 		})
 	}
@@ -300,8 +282,8 @@ func newConfigurationDeleteCmd(a *cli.App) *cobra.Command {
 		Example:           "gemello configuration delete net-a",
 	}
 	f := cli.AddAdminFlags(a, cmd)
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return f.DeleteNamed(cmd, configurationPath(args[0]), args[0])
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
+		return f.DeleteNamed(configurationPath(args[0]), args[0])
 	}
 	return cmd
 }

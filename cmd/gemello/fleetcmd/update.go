@@ -150,15 +150,10 @@ func newUpdateListCmd(a *cli.App) *cobra.Command {
 		Annotations: cli.ReadOnly(),
 	}
 	f := cli.AddAdminFlags(a, cmd)
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var list updateapi.List
-			if err := c.Call(ctx, "GET", "/updates", nil, nil, nil, &list); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintJSON(list.Updates)
-			}
+	cmd.RunE = func(*cobra.Command, []string) error {
+		var list updateapi.List
+		call := cli.Call{Method: http.MethodGet, Path: "/updates", Into: &list, JSON: &list.Updates}
+		return f.CallAndPrint(call, func() error {
 			w := cli.NewTable(a.Stdout)
 			fmt.Fprintln(w, "NAME\tVERSION\tSIZE\tADDED\tSIGNATURE")
 			for _, i := range list.Updates {
@@ -177,22 +172,19 @@ func newUpdateShowCmd(a *cli.App) *cobra.Command {
 		Annotations: cli.ReadOnly(),
 	}
 	f := cli.AddAdminFlags(a, cmd)
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
 		name, version, err := updateImageArgs(args)
 		if err != nil {
 			return err
 		}
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var raw json.RawMessage
-			if err := c.Call(ctx, "GET", updateImagePath(name, version), nil, nil, nil, &raw); err != nil {
-				return err
-			}
-			return cli.PrintDetails(f, raw, func(i *updateapi.Image) [][2]string {
-				return [][2]string{
-					{"name", i.Name}, {"version", i.Version}, {"file", i.FileName}, {"size", strconv.FormatInt(i.Size, 10) + " bytes"},
-					{"sha256", i.SHA256}, {"sha1", i.SHA1}, {"md5", i.MD5}, {"signature", signatureState(i)}, {"signer", i.Signer},
-					{"added", i.Added.UTC().Format(time.RFC3339)}, {"problem", i.Problem},
-				}
+
+		var i updateapi.Image
+		call := cli.Call{Method: http.MethodGet, Path: updateImagePath(name, version), Into: &i, Subject: "the node's response"}
+		return f.CallAndPrint(call, func() error {
+			return cli.PrintPairs(a.Stdout, [][2]string{
+				{"name", i.Name}, {"version", i.Version}, {"file", i.FileName}, {"size", strconv.FormatInt(i.Size, 10) + " bytes"},
+				{"sha256", i.SHA256}, {"sha1", i.SHA1}, {"md5", i.MD5}, {"signature", signatureState(&i)}, {"signer", i.Signer},
+				{"added", i.Added.UTC().Format(time.RFC3339)}, {"problem", i.Problem},
 			})
 		})
 	}
@@ -205,12 +197,12 @@ func newUpdateDeleteCmd(a *cli.App) *cobra.Command {
 		Example: "gemello update delete firmware 1.0",
 	}
 	f := cli.AddAdminFlags(a, cmd)
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
 		name, version, err := updateImageArgs(args)
 		if err != nil {
 			return err
 		}
-		return f.DeleteNamed(cmd, updateImagePath(name, version), name+":"+version)
+		return f.DeleteNamed(updateImagePath(name, version), name+":"+version)
 	}
 	return cmd
 }

@@ -2,9 +2,9 @@ package nodecmd
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"io"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -31,15 +31,10 @@ func NewClusterCmd(a *cli.App) *cobra.Command {
 		"have not processed yet. NEXT OWNER is the node that takes over the partition if its owner fails. The FROM column shows where the next owner would load the partition's state from. " +
 		"The RECORDS column shows how many log records the next owner would replay. The SECONDS column estimates how long the failover would take."
 	f := cli.AddAdminFlags(a, cmd)
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var s api.ClusterStatus
-			if err := c.Call(ctx, "GET", "/cluster", nil, nil, nil, &s); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintJSON(&s)
-			}
+	cmd.RunE = func(*cobra.Command, []string) error {
+		var s api.ClusterStatus
+		call := cli.Call{Method: http.MethodGet, Path: "/cluster", Into: &s, JSON: &s}
+		return f.CallAndPrint(call, func() error {
 			return printCluster(a.Stdout, &s)
 		})
 	}

@@ -2,11 +2,10 @@ package nodecmd
 
 import (
 	"cmp"
-	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"math"
+	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -38,7 +37,7 @@ func NewMetricsCmd(a *cli.App) *cobra.Command {
 	f := cli.AddAdminFlags(a, cmd)
 	since := cmd.Flags().String("since", "1h", "start at this time"+cli.TimeUsage)
 	step := cmd.Flags().Duration("step", 0, "interval between rows, a multiple of 5s (default: an interval that gives at most 25 rows)")
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
 		now := time.Now()
 		from, err := cli.ParseTimeFlag("since", *since, now)
 		if err != nil {
@@ -51,18 +50,10 @@ func NewMetricsCmd(a *cli.App) *cobra.Command {
 			*step = lineStep(now.Sub(from))
 		}
 		q := url.Values{"name": args, "since": {from.Format(time.RFC3339Nano)}, "step": {step.String()}}
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var raw json.RawMessage
-			if err := c.Call(ctx, "GET", "/metrics", q, nil, nil, &raw); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintRaw(raw)
-			}
-			var h api.FiguresHistory
-			if err := json.Unmarshal(raw, &h); err != nil {
-				return fmt.Errorf("cannot decode the metrics: %w", err)
-			}
+
+		var h api.FiguresHistory
+		call := cli.Call{Method: http.MethodGet, Path: "/metrics", Query: q, Into: &h, Subject: "the metrics"}
+		return f.CallAndPrint(call, func() error {
 			return printFigures(a.Stdout, args[0], &h)
 		})
 	}

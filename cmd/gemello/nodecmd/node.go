@@ -29,14 +29,13 @@ func newNodeForgetCmd(a *cli.App) *cobra.Command {
 		Example: "gemello node forget node-k3x7q",
 	}
 	f := cli.AddAdminFlags(a, cmd)
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			if err := c.Call(ctx, http.MethodDelete, "/cluster/nodes/"+url.PathEscape(args[0]), nil, nil, nil, nil); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintJSON(map[string]string{"forgotten": args[0]})
-			}
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
+		call := cli.Call{
+			Method: http.MethodDelete,
+			Path:   "/cluster/nodes/" + url.PathEscape(args[0]),
+			JSON:   map[string]string{"forgotten": args[0]},
+		}
+		return f.CallAndPrint(call, func() error {
 			_, err := fmt.Fprintf(a.Stdout, "removed node %s from the cluster's list\n", args[0])
 			return err
 		})

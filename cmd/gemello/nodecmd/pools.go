@@ -2,10 +2,9 @@ package nodecmd
 
 import (
 	"cmp"
-	"context"
-	"encoding/json"
 	"fmt"
 	"io"
+	"net/http"
 	"net/url"
 	"strconv"
 	"strings"
@@ -29,19 +28,16 @@ func NewPoolsCmd(a *cli.App) *cobra.Command {
 		"For each pool on each node, the list shows how much is in use and which callers use the most.\n\n" +
 		"The size includes the places that are reserved for admins. Refused requests are counted since the node started."
 	f := cli.AddAdminFlags(a, cmd)
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var raw json.RawMessage
-			if err := c.Call(ctx, "GET", "/pools", url.Values{"scope": {"cluster"}}, nil, nil, &raw); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintRaw(raw)
-			}
-			var list api.PoolList
-			if err := json.Unmarshal(raw, &list); err != nil {
-				return fmt.Errorf("cannot decode the list of resource pools in the node's response: %w", err)
-			}
+	cmd.RunE = func(*cobra.Command, []string) error {
+		var list api.PoolList
+		call := cli.Call{
+			Method:  http.MethodGet,
+			Path:    "/pools",
+			Query:   url.Values{"scope": {"cluster"}},
+			Into:    &list,
+			Subject: "the list of resource pools in the node's response",
+		}
+		return f.CallAndPrint(call, func() error {
 			cli.WarnOfUnlistedNodes(a.Stderr, list.MissingNodes)
 			return printPools(a.Stdout, list.Pools)
 		})

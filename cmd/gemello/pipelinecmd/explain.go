@@ -1,9 +1,8 @@
 package pipelinecmd
 
 import (
-	"context"
-	"encoding/json"
 	"fmt"
+	"net/http"
 	"net/url"
 	"strings"
 	"time"
@@ -26,8 +25,8 @@ func newPipelineExplainCmd(a *cli.App) *cobra.Command {
 		Annotations: cli.ReadOnly(),
 	}
 	f := cli.AddAdminFlags(a, cmd)
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return printExplanation(f, cmd, pipelinePath(args[0])+"/explain", nil)
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
+		return printExplanation(f, pipelinePath(args[0])+"/explain", nil)
 	}
 	return cmd
 }
@@ -46,7 +45,7 @@ func newPipelineWhyCmd(a *cli.App) *cobra.Command {
 	end := cmd.Flags().String("end", "", "end of the window"+cli.TimeUsage+"; without it, the key's next row is explained")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *end == "" && cmd.Flags().Changed("key") {
-			return printExplanation(f, cmd, pipelinePath(args[0])+"/why", url.Values{"key": {*key}})
+			return printExplanation(f, pipelinePath(args[0])+"/why", url.Values{"key": {*key}})
 		}
 		if *end == "" {
 			return config.Usagef("pipeline why: --end is required without --key; pass --end to explain the window that ends at that time, or --key to explain the next result row of a GROUP BY key")
@@ -55,25 +54,22 @@ func newPipelineWhyCmd(a *cli.App) *cobra.Command {
 		if err := cli.SetTime(q, "end", *end, time.Now()); err != nil {
 			return err
 		}
-		return printExplanation(f, cmd, pipelinePath(args[0])+"/why", q)
+		return printExplanation(f, pipelinePath(args[0])+"/why", q)
 	}
 	return cmd
 }
 
 // printExplanation prints the text of an answer, or all of it as JSON.
-func printExplanation(f *cli.AdminFlags, cmd *cobra.Command, path string, q url.Values) error {
-	return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-		var raw json.RawMessage
-		if err := c.Call(ctx, "GET", path, q, nil, nil, &raw); err != nil {
-			return err
-		}
-		if f.JSON {
-			return f.PrintRaw(raw)
-		}
-		var out struct{ Text string }
-		if err := json.Unmarshal(raw, &out); err != nil {
-			return fmt.Errorf("cannot decode the explanation of the pipeline's results in the node's response: %w", err)
-		}
+func printExplanation(f *cli.AdminFlags, path string, q url.Values) error {
+	var out struct{ Text string }
+	call := cli.Call{
+		Method:  http.MethodGet,
+		Path:    path,
+		Query:   q,
+		Into:    &out,
+		Subject: "the explanation of the pipeline's results in the node's response",
+	}
+	return f.CallAndPrint(call, func() error {
 		_, err := fmt.Fprintln(f.App.Stdout, printable.Lines(strings.TrimRight(out.Text, "\n")))
 		return err
 	})

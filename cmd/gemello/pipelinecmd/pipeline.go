@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"net/url"
 	"path/filepath"
 	"reflect"
@@ -276,15 +277,10 @@ func newPipelineListCmd(a *cli.App) *cobra.Command {
 		Annotations: cli.ReadOnly(),
 	}
 	f := cli.AddAdminFlags(a, cmd)
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var out struct{ Pipelines []json.RawMessage }
-			if err := c.Call(ctx, "GET", "/pipelines", nil, nil, nil, &out); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintJSON(out.Pipelines)
-			}
+	cmd.RunE = func(*cobra.Command, []string) error {
+		var out struct{ Pipelines []json.RawMessage }
+		call := cli.Call{Method: http.MethodGet, Path: "/pipelines", Into: &out, JSON: &out.Pipelines}
+		return f.CallAndPrint(call, func() error {
 			w := cli.NewTable(a.Stdout)
 			fmt.Fprintln(w, "PIPELINE\tSTATE\tFROM\tINTO\tLAG\tWATERMARK\tCAUSE")
 			for _, raw := range out.Pipelines {

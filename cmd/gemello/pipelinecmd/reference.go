@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -124,15 +125,10 @@ func newReferenceListCmd(a *cli.App) *cobra.Command {
 		Annotations: cli.ReadOnly(),
 	}
 	f := cli.AddAdminFlags(a, cmd)
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var out struct{ References []pipelineapi.Reference }
-			if err := c.Call(ctx, "GET", pipelinePath(args[0])+"/references", nil, nil, nil, &out); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintJSON(out.References)
-			}
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
+		var out struct{ References []pipelineapi.Reference }
+		call := cli.Call{Method: http.MethodGet, Path: pipelinePath(args[0]) + "/references", Into: &out, JSON: &out.References}
+		return f.CallAndPrint(call, func() error {
 			w := cli.NewTable(a.Stdout)
 			fmt.Fprintln(w, "REFERENCE\tFROM\tVERSION\tROWS\tUPDATED\tPROBLEM")
 			for i := range out.References {
@@ -167,19 +163,21 @@ func newReferenceShowCmd(a *cli.App) *cobra.Command {
 	}
 	f := cli.AddAdminFlags(a, cmd)
 	limit := cmd.Flags().Int("limit", 20, "maximum number of rows to print")
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var r pipelineapi.Reference
-			if err := c.Call(ctx, "GET", referencePath(args), url.Values{"limit": {strconv.Itoa(*limit)}}, nil, nil, &r); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintJSON(r)
-			}
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
+		var r pipelineapi.Reference
+		call := cli.Call{
+			Method: http.MethodGet,
+			Path:   referencePath(args),
+			Query:  url.Values{"limit": {strconv.Itoa(*limit)}},
+			Into:   &r,
+			JSON:   &r,
+		}
+		return f.CallAndPrint(call, func() error {
 			var columns []string
 			for _, column := range r.Columns {
 				columns = append(columns, column.Name+" "+cmp.Or(strings.Join(column.Types, " or "), "null"))
 			}
+
 			w := cli.NewTable(a.Stdout)
 			for _, line := range [][2]string{
 				{"from", referenceOrigin(&r)}, {"version", strconv.Itoa(r.Version)}, {"updated", referenceTime(&r)}, {"rows", strconv.Itoa(r.RowCount)},

@@ -48,17 +48,18 @@ func newSchemaRegistryApplyCmd(a *cli.App) *cobra.Command {
 		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
 			var raw json.RawMessage
 			effects, err := f.Edit(ctx, c, http.MethodPut, cli.SchemaRegistriesPath, nil, body, &raw)
-			switch {
-			case err != nil:
+			if err != nil {
 				return err
-			case f.DryRun:
-			case f.JSON:
-				return f.PrintRaw(raw)
-			default:
+			}
+
+			if f.JSON && !f.DryRun {
+				effects = nil // the printed response contains the warnings
+			}
+			return f.PrintEdit(effects, &raw, func() error {
 				address, _, _ := pipeline.ParseRegistry(body.URL) // the node has accepted it
 				fmt.Fprintf(a.Stdout, "saved the schema registry %s\n", address)
-			}
-			return f.PrintEffects(effects)
+				return nil
+			})
 		})
 	}
 	return cmd
@@ -100,12 +101,12 @@ func newSchemaRegistryDeleteCmd(a *cli.App) *cobra.Command {
 		Example: "gemello schema-registry delete https://registry.example.com",
 	}
 	f := cli.AddAdminFlags(a, cmd)
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
 		address, _, wrong := pipeline.ParseRegistry(args[0])
 		if wrong != nil {
 			return config.Usagef("schema-registry delete: %v", wrong)
 		}
-		return f.DeleteNamedWith(cmd, cli.SchemaRegistriesPath, url.Values{"url": {address}}, address)
+		return f.DeleteNamedWith(cli.SchemaRegistriesPath, url.Values{"url": {address}}, address)
 	}
 	return cmd
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"strconv"
 	"strings"
 	"time"
@@ -142,19 +143,15 @@ func newPipelineTimeCmd(a *cli.App) *cobra.Command {
 		Annotations: cli.ReadOnly(),
 	}
 	f := cli.AddAdminFlags(a, cmd)
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var raw json.RawMessage
-			if err := c.Call(ctx, "GET", pipelinePath(args[0])+"/time", nil, nil, nil, &raw); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintRaw(raw)
-			}
-			var t pipelineapi.PipelineTime
-			if err := json.Unmarshal(raw, &t); err != nil {
-				return fmt.Errorf("cannot decode the watermarks in the node's response: %w", err)
-			}
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
+		var t pipelineapi.PipelineTime
+		call := cli.Call{
+			Method:  http.MethodGet,
+			Path:    pipelinePath(args[0]) + "/time",
+			Into:    &t,
+			Subject: "the watermarks in the node's response",
+		}
+		return f.CallAndPrint(call, func() error {
 			return printTime(a, &t)
 		})
 	}

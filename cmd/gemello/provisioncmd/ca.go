@@ -57,9 +57,12 @@ func newCAStartCmd(a *cli.App, path string, cmd *cobra.Command) *cobra.Command {
 				return config.Usagef("%s: %v", cli.CommandName(cmd), err)
 			}
 		}
-		return cli.CallAndPrint(f, http.MethodPost, path, nil, body, func(out io.Writer, list *certificateapi.CAs) error {
+
+		var list certificateapi.CAs
+		call := cli.Call{Method: http.MethodPost, Path: path, Body: body, Into: &list}
+		return f.CallAndPrint(call, func() error {
 			printCAWarnings(a, list.Warnings)
-			return printCAs(out, list)
+			return printCAs(a.Stdout, &list)
 		})
 	}
 	return cmd
@@ -84,16 +87,18 @@ func newCAShowCmd(a *cli.App) *cobra.Command {
 	asPEM := cmd.Flags().Bool("pem", false, "print only the certificates of the CAs, for other systems that should trust the devices")
 	cmd.MarkFlagsMutuallyExclusive("pem", "json")
 	cmd.RunE = func(*cobra.Command, []string) error {
-		return cli.CallAndPrint(f, http.MethodGet, deviceCAPath, nil, nil, func(out io.Writer, list *certificateapi.CAs) error {
+		var list certificateapi.CAs
+		call := cli.Call{Method: http.MethodGet, Path: deviceCAPath, Into: &list}
+		return f.CallAndPrint(call, func() error {
 			if len(list.CAs) == 0 {
 				return fmt.Errorf("the hub has no CA for devices; create one with \"gemello ca create%s\"", f.SameNode(cmd))
 			}
 			printCAWarnings(a, list.Warnings)
 			if !*asPEM {
-				return printCAs(out, list)
+				return printCAs(a.Stdout, &list)
 			}
 			for i := range list.CAs {
-				if _, err := io.WriteString(out, list.CAs[i].Certificate); err != nil {
+				if _, err := io.WriteString(a.Stdout, list.CAs[i].Certificate); err != nil {
 					return err
 				}
 			}

@@ -1,7 +1,6 @@
 package provisioncmd
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"net/http"
@@ -81,16 +80,19 @@ func newCAIssueCmd(a *cli.App) *cobra.Command {
 			return config.Usagef("ca issue: %v", err)
 		}
 		body := certificateapi.IssueRequest{CSR: csr, Validity: *valid}
-		return cli.CallAndPrint(f, http.MethodPost, "/devices/"+url.PathEscape(args[0])+"/certificate", nil, body, func(out io.Writer, c *certificateapi.Issued) error {
+
+		var c certificateapi.Issued
+		call := cli.Call{Method: http.MethodPost, Path: "/devices/" + url.PathEscape(args[0]) + "/certificate", Body: body, Into: &c}
+		return f.CallAndPrint(call, func() error {
 			printCAWarnings(a, c.Warnings)
 			if *target == "" {
-				_, err := io.WriteString(out, c.Chain)
+				_, err := io.WriteString(a.Stdout, c.Chain)
 				return err
 			}
 			if err := wholefile.Write(*target, []byte(c.Chain), 0o644); err != nil {
 				return fmt.Errorf("the certificate was issued, but cannot be saved, so run the command again with another --out: %w", err)
 			}
-			_, err := fmt.Fprintf(out, "issued a certificate to %s that expires at %s\n", c.DeviceID, certificateTime(c.NotAfter))
+			_, err := fmt.Fprintf(a.Stdout, "issued a certificate to %s that expires at %s\n", c.DeviceID, certificateTime(c.NotAfter))
 			return err
 		})
 	}
@@ -121,13 +123,12 @@ func newCARevocationCmd(a *cli.App, method, member, done string, cmd *cobra.Comm
 	f := cli.AddAdminFlags(a, cmd)
 	cmd.Args, cmd.ValidArgsFunction = cobra.ExactArgs(1), a.Complete(cli.ListedDevices)
 	cmd.RunE = func(_ *cobra.Command, args []string) error {
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			if err := c.Call(ctx, method, "/devices/"+url.PathEscape(args[0])+"/revocation", nil, nil, nil, nil); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintJSON(map[string]string{member: args[0]})
-			}
+		call := cli.Call{
+			Method: method,
+			Path:   "/devices/" + url.PathEscape(args[0]) + "/revocation",
+			JSON:   map[string]string{member: args[0]},
+		}
+		return f.CallAndPrint(call, func() error {
 			_, err := fmt.Fprintf(a.Stdout, done, args[0])
 			return err
 		})

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"net/url"
 	"strings"
 
@@ -221,18 +222,18 @@ func (k enrollmentCommands) key() *cobra.Command {
 		"valid only for this ID. Give each device its own key, and never the group's key."
 	f := cli.AddAdminFlags(k.app, cmd)
 	secondary := cmd.Flags().Bool("secondary", false, "derive the key from the group's secondary key")
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var keys struct {
-				Primary   string `json:"primaryKey"`
-				Secondary string `json:"secondaryKey"`
-			}
-			if err := c.Call(ctx, "GET", k.PathOf(args[0])+"/keys/"+url.PathEscape(args[1]), nil, nil, nil, &keys); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintJSON(keys)
-			}
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
+		var keys struct {
+			Primary   string `json:"primaryKey"`
+			Secondary string `json:"secondaryKey"`
+		}
+		call := cli.Call{
+			Method: http.MethodGet,
+			Path:   k.PathOf(args[0]) + "/keys/" + url.PathEscape(args[1]),
+			Into:   &keys,
+			JSON:   &keys,
+		}
+		return f.CallAndPrint(call, func() error {
 			key := keys.Primary
 			if *secondary {
 				key = keys.Secondary

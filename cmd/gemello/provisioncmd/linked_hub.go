@@ -166,8 +166,8 @@ func newLinkedHubDeleteCmd(a *cli.App) *cobra.Command {
 	}
 	cmd.ValidArgsFunction = a.Complete(listedHubs)
 	f := cli.AddAdminFlags(a, cmd)
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return f.DeleteNamed(cmd, linkedHubPath(args[0]), args[0])
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
+		return f.DeleteNamed(linkedHubPath(args[0]), args[0])
 	}
 	return cmd
 }

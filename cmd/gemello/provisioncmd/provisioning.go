@@ -1,9 +1,8 @@
 package provisioncmd
 
 import (
-	"context"
-	"encoding/json"
 	"fmt"
+	"net/http"
 
 	"github.com/spf13/cobra"
 
@@ -22,15 +21,11 @@ func newProvisioningShowCmd(a *cli.App) *cobra.Command {
 		Annotations: cli.ReadOnly(),
 	}
 	f := cli.AddAdminFlags(a, cmd)
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var raw json.RawMessage
-			if err := c.Call(ctx, "GET", "/provisioning", nil, nil, nil, &raw); err != nil {
-				return err
-			}
-			return cli.PrintDetails(f, raw, func(p *struct{ IDScope, HostName string }) [][2]string {
-				return [][2]string{{"ID scope", p.IDScope}, {"host name", p.HostName}}
-			})
+	cmd.RunE = func(*cobra.Command, []string) error {
+		var p struct{ IDScope, HostName string }
+		call := cli.Call{Method: http.MethodGet, Path: "/provisioning", Into: &p, Subject: "the node's response"}
+		return f.CallAndPrint(call, func() error {
+			return cli.PrintPairs(a.Stdout, [][2]string{{"ID scope", p.IDScope}, {"host name", p.HostName}})
 		})
 	}
 	return cmd
@@ -45,18 +40,13 @@ func newProvisioningSetCmd(a *cli.App) *cobra.Command {
 		"the previous scope can no longer register, but they can still connect to their hub."
 	f := cli.AddAdminFlags(a, cmd)
 	scope := cmd.Flags().String("id-scope", "", "the new ID scope, such as 0ne00A1B2C3")
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+	cmd.RunE = func(*cobra.Command, []string) error {
 		if *scope == "" {
 			return config.Usagef("provisioning set: --id-scope is required, for example --id-scope 0ne00A1B2C3")
 		}
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var raw json.RawMessage
-			if err := c.Call(ctx, "PUT", "/provisioning", nil, nil, map[string]string{"idScope": *scope}, &raw); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintRaw(raw)
-			}
+
+		call := cli.Call{Method: http.MethodPut, Path: "/provisioning", Body: map[string]string{"idScope": *scope}}
+		return f.CallAndPrint(call, func() error {
 			_, err := fmt.Fprintf(a.Stdout, "set the ID scope to %s\n", *scope)
 			return err
 		})

@@ -2,9 +2,8 @@ package provisioncmd
 
 import (
 	"cmp"
-	"context"
-	"encoding/json"
 	"fmt"
+	"net/http"
 	"net/url"
 	"strings"
 
@@ -31,23 +30,19 @@ func newRegistrationShowCmd(a *cli.App) *cobra.Command {
 	}
 	cmd.ValidArgsFunction = a.Complete(listedRegistrations)
 	f := cli.AddAdminFlags(a, cmd)
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var raw json.RawMessage
-			if err := c.Call(ctx, "GET", registrationPath(args[0]), nil, nil, nil, &raw); err != nil {
-				return err
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
+		var r document.Registration
+		call := cli.Call{Method: http.MethodGet, Path: registrationPath(args[0]), Into: &r, Subject: "the node's response"}
+		return f.CallAndPrint(call, func() error {
+			var failure string
+			if r.ErrorCode != 0 {
+				failure = fmt.Sprintf("%s (%d)", r.ErrorMessage, r.ErrorCode)
 			}
-			return cli.PrintDetails(f, raw, func(r *document.Registration) [][2]string {
-				var failure string
-				if r.ErrorCode != 0 {
-					failure = fmt.Sprintf("%s (%d)", r.ErrorMessage, r.ErrorCode)
-				}
-				return [][2]string{
-					{"registration", r.RegistrationID}, {"status", r.Status}, {"substatus", r.Substatus}, {"error", failure},
-					{"group", r.GroupID}, {"attestation", r.Attestation}, {"device", r.DeviceID}, {"hub", r.AssignedHub},
-					{"why this hub", r.AllocationReason}, {"payload", string(r.Payload)},
-					{"created", r.Created}, {"updated", r.Updated}, {"etag", strings.Trim(r.ETag, `"`)},
-				}
+			return cli.PrintPairs(a.Stdout, [][2]string{
+				{"registration", r.RegistrationID}, {"status", r.Status}, {"substatus", r.Substatus}, {"error", failure},
+				{"group", r.GroupID}, {"attestation", r.Attestation}, {"device", r.DeviceID}, {"hub", r.AssignedHub},
+				{"why this hub", r.AllocationReason}, {"payload", string(r.Payload)},
+				{"created", r.Created}, {"updated", r.Updated}, {"etag", strings.Trim(r.ETag, `"`)},
 			})
 		})
 	}

@@ -31,7 +31,9 @@ func newMQTTStatusCmd(a *cli.App) *cobra.Command {
 	}
 	f := cli.AddAdminFlags(a, cmd)
 	cmd.RunE = func(*cobra.Command, []string) error {
-		return cli.CallAndPrint(f, http.MethodGet, "/mqtt", nil, nil, printMQTTStatus)
+		var status pubsubapi.Status
+		call := cli.Call{Method: http.MethodGet, Path: "/mqtt", Into: &status}
+		return f.CallAndPrint(call, func() error { return printMQTTStatus(a.Stdout, &status) })
 	}
 	return cmd
 }
@@ -156,7 +158,7 @@ func newMQTTDisconnectCmd(a *cli.App) *cobra.Command {
 	device := cmd.Flags().String("device", "", "ID of the device")
 	user := cmd.Flags().String("user", "", "name of the user")
 	clientID := cmd.Flags().String("client-id", "", "client ID of the user's session")
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+	cmd.RunE = func(*cobra.Command, []string) error {
 		if (*device == "") == (*user == "") || (*user == "") != (*clientID == "") {
 			return config.Usagef("mqtt disconnect: give either --device, or --user with --client-id; gemello mqtt clients lists them")
 		}
@@ -164,7 +166,7 @@ func newMQTTDisconnectCmd(a *cli.App) *cobra.Command {
 		if *user != "" {
 			name = fmt.Sprintf("the session %s of user %s", *clientID, *user)
 		}
-		return f.DeleteNamedWith(cmd, "/mqtt/clients", url.Values{"device": {*device}, "user": {*user}, "clientId": {*clientID}}, name)
+		return f.DeleteNamedWith("/mqtt/clients", url.Values{"device": {*device}, "user": {*user}, "clientId": {*clientID}}, name)
 	}
 	return cmd
 }

@@ -49,13 +49,14 @@ func newMQTTPublishCmd(a *cli.App) *cobra.Command {
 			}
 		}
 		in := pubsubapi.Publication{Topic: args[0], Payload: pubsubapi.NewPayload(content), QoS: *qos, Retain: *retain}
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			if err := c.Call(ctx, http.MethodPost, "/mqtt/publish", nil, nil, in, nil); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintJSON(map[string]any{"topic": in.Topic, "size": len(content), "qos": in.QoS, "retain": in.Retain})
-			}
+
+		call := cli.Call{
+			Method: http.MethodPost,
+			Path:   "/mqtt/publish",
+			Body:   in,
+			JSON:   map[string]any{"topic": in.Topic, "size": len(content), "qos": in.QoS, "retain": in.Retain},
+		}
+		return f.CallAndPrint(call, func() error {
 			text := "published " + plural.Count(len(content), "byte") + " to "
 			if in.Retain && len(content) == 0 {
 				text = "cleared the retained message of "

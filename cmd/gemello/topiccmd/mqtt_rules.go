@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"io"
 	"net/http"
 	"net/url"
 	"slices"
@@ -58,9 +57,12 @@ func newMQTTAllowCmd(a *cli.App) *cobra.Command {
 		if err := r.Normalize(); err != nil {
 			return config.Usagef("%s: %v", cli.CommandName(cmd), err)
 		}
-		return editAndPrint(f, http.MethodPost, mqttRulesPath, r, func(w io.Writer, out *rightsapi.Rule) error {
+
+		var out rightsapi.Rule
+		call := cli.Call{Method: http.MethodPost, Path: mqttRulesPath, Body: r, Into: &out}
+		return f.EditAndPrint(call, func() error {
 			a.Warn(out.Warnings...)
-			_, err := fmt.Fprintf(w, "rule %s: %s\n", config.OneLine(out.ID), describeMQTTRule(&r))
+			_, err := fmt.Fprintf(a.Stdout, "rule %s: %s\n", config.OneLine(out.ID), describeMQTTRule(&r))
 			return err
 		})
 	}
@@ -84,15 +86,10 @@ func newMQTTRulesCmd(a *cli.App) *cobra.Command {
 		Annotations: cli.ReadOnly(),
 	}
 	f := cli.AddAdminFlags(a, cmd)
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var list rightsapi.List
-			if err := c.Call(ctx, http.MethodGet, mqttRulesPath, nil, nil, nil, &list); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintJSON(list)
-			}
+	cmd.RunE = func(*cobra.Command, []string) error {
+		var list rightsapi.List
+		call := cli.Call{Method: http.MethodGet, Path: mqttRulesPath, Into: &list, JSON: &list}
+		return f.CallAndPrint(call, func() error {
 			w := cli.NewTable(a.Stdout)
 			fmt.Fprintln(w, "ID\tFOR\tPUBLISH\tSUBSCRIBE")
 			for _, r := range list.Rules {
@@ -154,7 +151,9 @@ func newMQTTRevokeCmd(a *cli.App) *cobra.Command {
 					fmt.Fprintln(a.Stdout, "revoked", config.OneLine(id))
 				}
 			}
-			return printDeletion(f, all, "", map[string]any{"revoked": ids})
+
+			alreadyPrinted := func() error { return nil }
+			return f.PrintEdit(all, map[string]any{"revoked": ids}, alreadyPrinted)
 		})
 	}
 	return cmd
@@ -192,14 +191,10 @@ func newMQTTCheckCmd(a *cli.App) *cobra.Command {
 			return config.Usagef("%s: specify either --device or --user", cli.CommandName(cmd))
 		}
 		q := url.Values{"topic": args, "device": {s.Device}, "user": {s.User}}
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var out rightsapi.Rights
-			if err := c.Call(ctx, http.MethodGet, "/mqtt/rights", q, nil, nil, &out); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintJSON(out)
-			}
+
+		var out rightsapi.Rights
+		call := cli.Call{Method: http.MethodGet, Path: "/mqtt/rights", Query: q, Into: &out, JSON: &out}
+		return f.CallAndPrint(call, func() error {
 			_, err := fmt.Fprintf(a.Stdout, "publish:   %s\nsubscribe: %s\n", describeMQTTDecision(out.Publish), describeMQTTDecision(out.Subscribe))
 			return err
 		})

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"io"
 	"maps"
 	"net/http"
 	"net/url"
@@ -76,22 +75,25 @@ func newSensorsApplyCmd(a *cli.App) *cobra.Command {
 			r.Tags[name] = value
 		}
 		r.Name = args[0]
-		return editAndPrint(f, http.MethodPut, sensorRulePath(r.Name), r, printSensorChange(a, "sensor rule "+r.Name))
+
+		var change sensorapi.Change
+		call := cli.Call{Method: http.MethodPut, Path: sensorRulePath(r.Name), Body: r, Into: &change}
+		return f.EditAndPrint(call, func() error { return printSensorChange(a, "sensor rule "+r.Name, &change) })
 	}
 	return cmd
 }
 
-func printSensorChange(a *cli.App, what string) func(io.Writer, *sensorapi.Change) error {
-	return func(w io.Writer, c *sensorapi.Change) error {
-		a.Warn(c.Warnings...)
-		_, err := fmt.Fprintln(w, config.OneLine(what+": "+c.Result))
-		return err
-	}
+func printSensorChange(a *cli.App, what string, c *sensorapi.Change) error {
+	a.Warn(c.Warnings...)
+	_, err := fmt.Fprintln(a.Stdout, config.OneLine(what+": "+c.Result))
+	return err
 }
 
 func listSensorRules(f *cli.AdminFlags, _ []string) error {
-	return cli.CallAndPrint(f, http.MethodGet, "/mqtt/sensors", nil, nil, func(out io.Writer, report *sensorapi.Report) error {
-		w := cli.NewTable(out)
+	var report sensorapi.Report
+	call := cli.Call{Method: http.MethodGet, Path: "/mqtt/sensors", Into: &report}
+	return f.CallAndPrint(call, func() error {
+		w := cli.NewTable(f.App.Stdout)
 		w.Printf("RULE\tGATEWAY\tTEMPLATE\tSENSORS\tCREATED\n")
 		for _, r := range report.Rules {
 			w.Printf("%s\t%s\t%s\t%d\t%d of %d\n", r.Name, r.Via, r.Template, r.Sensors, r.Created, r.Create)
@@ -102,11 +104,15 @@ func listSensorRules(f *cli.AdminFlags, _ []string) error {
 }
 
 func showSensorRule(f *cli.AdminFlags, args []string) error {
-	return cli.CallAndPrint(f, http.MethodGet, sensorRulePath(args[0]), nil, nil, func(out io.Writer, report *sensorapi.Report) error {
+	var report sensorapi.Report
+	call := cli.Call{Method: http.MethodGet, Path: sensorRulePath(args[0]), Into: &report}
+	return f.CallAndPrint(call, func() error {
 		if len(report.Rules) != 1 || report.Rules[0].Name != args[0] { // an empty name asks for the list
 			return store.NotFound(args[0])
 		}
-		w, r := cli.NewTable(out), report.Rules[0]
+
+		w := cli.NewTable(f.App.Stdout)
+		r := report.Rules[0]
 		defer f.App.Warn(r.Problems...) // below a list that can be long
 		for _, row := range [][2]string{
 			{"rule", r.Name}, {"gateway", r.Via}, {"template", r.Template}, {"ignore", strings.Join(r.Ignore, " ")},
@@ -148,15 +154,29 @@ func deleteSensorRules(f *cli.AdminFlags, args []string) error {
 			}
 			all = append(all, effects...)
 		}
-		return printDeletion(f, all, "deleted "+plural.Count(len(args), "sensor rule")+"\n", map[string]any{"deleted": args})
+
+		return f.PrintEdit(all, map[string]any{"deleted": args}, func() error {
+			_, err := fmt.Fprintln(f.App.Stdout, "deleted", plural.Count(len(args), "sensor rule"))
+			return err
+		})
 	})
 }
 
 func assignSensor(f *cli.AdminFlags, args []string) error {
 	body := map[string]string{"name": args[1], "deviceId": args[2]}
-	return cli.CallAndPrint(f, http.MethodPost, sensorRulePath(args[0])+"/assignments", nil, body, printSensorChange(f.App, "sensor "+args[1]))
+
+	var change sensorapi.Change
+	call := cli.Call{Method: http.MethodPost, Path: sensorRulePath(args[0]) + "/assignments", Body: body, Into: &change}
+	return f.CallAndPrint(call, func() error { return printSensorChange(f.App, "sensor "+args[1], &change) })
 }
 
 func unassignSensor(f *cli.AdminFlags, args []string) error {
-	return cli.CallAndPrint(f, http.MethodDelete, sensorRulePath(args[0])+"/assignments", url.Values{"name": args[1:]}, nil, printSensorChange(f.App, "sensor "+args[1]))
+	var change sensorapi.Change
+	call := cli.Call{
+		Method: http.MethodDelete,
+		Path:   sensorRulePath(args[0]) + "/assignments",
+		Query:  url.Values{"name": args[1:]},
+		Into:   &change,
+	}
+	return f.CallAndPrint(call, func() error { return printSensorChange(f.App, "sensor "+args[1], &change) })
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"net/http"
 	"net/url"
 	"reflect"
 	"slices"
@@ -47,7 +48,7 @@ func newRouteApplyCmd(a *cli.App) *cobra.Command {
 	f.AddDryRun()
 	file := cmd.Flags().StringP("file", "f", "", "YAML file with routes, enrichments and webhooks, or - for standard input")
 	r := routeFlags(cmd)
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
 		var change api.RoutingChange
 		switch {
 		case (len(args) == 0) == (*file == ""):
@@ -74,8 +75,10 @@ func newRouteApplyCmd(a *cli.App) *cobra.Command {
 			}
 			f.WarnAbout("route "+route.Name+": ", kind, route.Condition)
 		}
-		return editAndPrint(f, "PATCH", "/routing", change, func(w io.Writer, _ *api.RoutingStatus) error {
-			_, err := fmt.Fprintf(w, "applied %s\n", strings.ReplaceAll(routeadmin.ObjectsOf(&change), " ", ", "))
+
+		call := cli.Call{Method: http.MethodPatch, Path: "/routing", Body: change, Into: new(api.RoutingStatus)}
+		return f.EditAndPrint(call, func() error {
+			_, err := fmt.Fprintf(a.Stdout, "applied %s\n", strings.ReplaceAll(routeadmin.ObjectsOf(&change), " ", ", "))
 			return err
 		})
 	}
@@ -151,19 +154,10 @@ func newRouteListCmd(a *cli.App) *cobra.Command {
 		Annotations: cli.ReadOnly(),
 	}
 	f := cli.AddAdminFlags(a, cmd)
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var raw json.RawMessage
-			if err := c.Call(ctx, "GET", "/routing", nil, nil, nil, &raw); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintRaw(raw)
-			}
-			var s api.RoutingStatus
-			if err := json.Unmarshal(raw, &s); err != nil {
-				return fmt.Errorf("cannot decode the routing status: %w", err)
-			}
+	cmd.RunE = func(*cobra.Command, []string) error {
+		var s api.RoutingStatus
+		call := cli.Call{Method: http.MethodGet, Path: "/routing", Into: &s, Subject: "the routing status"}
+		return f.CallAndPrint(call, func() error {
 			return printRouting(a.Stdout, &s)
 		})
 	}
@@ -227,7 +221,7 @@ func newRouteDeleteCmd(a *cli.App) *cobra.Command {
 	f.AddDryRun()
 	enrichment := cmd.Flags().Bool("enrichment", false, "delete the enrichment whose key is NAME, not a route")
 	hook := cmd.Flags().Bool("webhook", false, "delete the webhook called NAME, not a route")
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
 		kind := "routes"
 		switch {
 		case *enrichment && *hook:
@@ -278,9 +272,15 @@ func routingSwitch(a *cli.App, cmd *cobra.Command, subject string, change func(o
 	cmd.Args, cmd.ValidArgs = cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs), []string{"on", "off"}
 	f := cli.AddAdminFlags(a, cmd)
 	f.AddDryRun()
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return editAndPrint(f, "PATCH", "/routing", change(new(args[0] == "on")), func(w io.Writer, _ *api.RoutingStatus) error {
-			_, err := fmt.Fprintf(w, "%s %s\n", subject, args[0])
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
+		call := cli.Call{
+			Method: http.MethodPatch,
+			Path:   "/routing",
+			Body:   change(new(args[0] == "on")),
+			Into:   new(api.RoutingStatus),
+		}
+		return f.EditAndPrint(call, func() error {
+			_, err := fmt.Fprintf(a.Stdout, "%s %s\n", subject, args[0])
 			return err
 		})
 	}

@@ -85,20 +85,10 @@ func newSinkApplyCmd(a *cli.App) *cobra.Command {
 		if *restart {
 			q.Set("restart", "true")
 		}
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var out sinkapi.Applied
-			effects, err := f.Edit(ctx, c, http.MethodPut, path, q, d, &out)
-			switch {
-			case err != nil:
-				return err
-			case f.DryRun:
-			case f.JSON:
-				err = f.PrintJSON(out)
-			default:
-				err = printAppliedSink(a, &out)
-			}
-			return cmp.Or(err, f.PrintEffects(effects))
-		})
+
+		var out sinkapi.Applied
+		call := cli.Call{Method: http.MethodPut, Path: path, Query: q, Body: d, Into: &out, JSON: &out}
+		return f.EditAndPrint(call, func() error { return printAppliedSink(a, &out) })
 	}
 	return cmd
 }

@@ -1,7 +1,6 @@
 package topiccmd
 
 import (
-	"context"
 	"fmt"
 	"net/http"
 
@@ -26,14 +25,10 @@ func newSinkTestCmd(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var out sinkapi.Tested
-			if err := c.Call(ctx, http.MethodPost, path+"/test", nil, nil, nil, &out); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintJSON(out)
-			}
+
+		var out sinkapi.Tested
+		call := cli.Call{Method: http.MethodPost, Path: path + "/test", Into: &out, JSON: &out}
+		return f.CallAndPrint(call, func() error {
 			result := fmt.Sprintf("checked %s: the destination (%s) works; this kind of sink gets no sample", args[0], out.Destination)
 			if out.Sent {
 				result = fmt.Sprintf("sent a test alarm to %s: %s", out.Destination, out.Answer)

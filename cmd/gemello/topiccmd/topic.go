@@ -1,8 +1,8 @@
 package topiccmd
 
 import (
-	"context"
 	"fmt"
+	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -29,17 +29,12 @@ func newTopicListCmd(a *cli.App) *cobra.Command {
 	}
 	cmd.Long = "List the topics that you can read, with their sizes and what writes to them.\n\n" + offsetsNote
 	f := cli.AddAdminFlags(a, cmd)
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var out struct {
-				Topics []api.Topic `json:"topics"`
-			}
-			if err := c.Call(ctx, "GET", "/topics", nil, nil, nil, &out); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintJSON(out.Topics)
-			}
+	cmd.RunE = func(*cobra.Command, []string) error {
+		var out struct {
+			Topics []api.Topic `json:"topics"`
+		}
+		call := cli.Call{Method: http.MethodGet, Path: "/topics", Into: &out, JSON: &out.Topics}
+		return f.CallAndPrint(call, func() error {
 			w := cli.NewTable(a.Stdout)
 			showHistory := slices.ContainsFunc(out.Topics, func(t api.Topic) bool { return t.History != "" })
 			w.Printf("TOPIC\tPARTITIONS\tOFFSETS\tBYTES\tNEWEST\t")

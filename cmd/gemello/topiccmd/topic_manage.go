@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"io"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -76,12 +75,15 @@ func withTopicSettings(a *cli.App, cmd *cobra.Command, method, done, partitionsU
 		case method == http.MethodPatch && s == topicapi.Settings{}:
 			return config.Usagef("%s: there is nothing to change; specify --retention, --size, --history or --partitions", cli.CommandName(cmd))
 		}
-		return editAndPrint(f, method, path, s, func(w io.Writer, d *topicapi.Detail) error {
-			text := retentionText(d)
+
+		var d topicapi.Detail
+		call := cli.Call{Method: method, Path: path, Body: s, Into: &d}
+		return f.EditAndPrint(call, func() error {
+			text := retentionText(&d)
 			if d.History != "" || s.History != "" {
 				text += ", history " + cmp.Or(d.History, "off")
 			}
-			_, err := fmt.Fprintf(w, "%s topic %s: partitions %d, retention %s\n", done, d.Topic, d.Partitions, text)
+			_, err := fmt.Fprintf(a.Stdout, "%s topic %s: partitions %d, retention %s\n", done, d.Topic, d.Partitions, text)
 			printNotes(a, d.Notes)
 			return err
 		})
@@ -197,12 +199,16 @@ func newTopicDeleteCmd(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			effects, err := f.Edit(ctx, c, http.MethodDelete, path, url.Values{"force": {strconv.FormatBool(*force)}}, nil, nil)
-			if err != nil {
-				return err
-			}
-			return printDeletion(f, effects, "deleted topic "+args[0]+"\n", map[string]any{"topic": args[0], "deleted": true})
+
+		call := cli.Call{
+			Method: http.MethodDelete,
+			Path:   path,
+			Query:  url.Values{"force": {strconv.FormatBool(*force)}},
+			JSON:   map[string]any{"topic": args[0], "deleted": true},
+		}
+		return f.EditAndPrint(call, func() error {
+			_, err := fmt.Fprintln(a.Stdout, "deleted topic", args[0])
+			return err
 		})
 	}
 	return cmd
