@@ -36,7 +36,7 @@ type Rule struct {
 
 	// PinnedRules, if not 0, chooses [Stored.SQLRules], so that an exported rule means the same on another hub.
 	// It is 0 in a stored rule.
-	PinnedRules int `json:"pinnedSqlRules,omitempty" yaml:"sql_rules"`
+	PinnedRules int `json:"pinnedSqlRules,omitempty" yaml:"sql_rules" print:"nonzero"`
 }
 
 // DeviceKey is the key of a rule that has one alarm for each device.

@@ -32,8 +32,7 @@ func encodeNode(v reflect.Value) *yaml.Node {
 	for i := range v.NumField() {
 		f := v.Type().Field(i)
 		name := f.Tag.Get("yaml")
-		unset := (name == "sql_rules" || name == "grace") && v.Field(i).IsZero() // only exported files need these keys
-		if name == "" || unset || f.Tag.Get("print") == "never" || (f.Tag.Get("limit") == "nonempty" && v.Field(i).Len() == 0) {
+		if name == "" || omitted(f.Tag, v.Field(i)) {
 			continue
 		}
 		if f.Tag.Get("secret") != "" {
@@ -49,6 +48,19 @@ func encodeNode(v reflect.Value) *yaml.Node {
 		n.Content[0].HeadComment = strings.Join(masked, "\n")
 	}
 	return n
+}
+
+// omitted reports whether a setting's struct tags keep it out of the printed configuration.
+func omitted(tag reflect.StructTag, v reflect.Value) bool {
+	switch {
+	case tag.Get("print") == "never":
+		return true
+	case tag.Get("print") == "nonzero": // only exported files need the key
+		return v.IsZero()
+	case tag.Get("limit") == "nonempty": // an empty value would not load
+		return v.Len() == 0
+	}
+	return false
 }
 
 func encodeValue(v reflect.Value) *yaml.Node {

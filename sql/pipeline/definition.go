@@ -53,7 +53,7 @@ type Definition struct {
 	ShufflePartitions int `json:"shufflePartitions,omitempty" yaml:"shuffle_partitions" usage:"maximum number of partitions that merge the groups and joins that span partitions, up to 1024; with 0, a new pipeline gets 8 and an existing pipeline keeps its number"`
 	// Grace is how long closed windows still take late records. People usually say
 	// it in the query.
-	Grace windows.Tick `json:"grace,omitempty" yaml:"grace"`
+	Grace windows.Tick `json:"grace,omitempty" yaml:"grace" print:"nonzero"`
 
 	// Messages says that the source topics hold the messages of devices in the form of the device
 	// log. Only an edge gateway sets it, for the inputs of a pipeline module.
@@ -61,7 +61,7 @@ type Definition struct {
 
 	// Rules is the version of the rules that gives the query its meaning; 0 is the newest. The hub
 	// sets it when it stores a definition that names none, and when it reads a stored definition.
-	Rules windows.Rules `json:"rules,omitempty" yaml:"sql_rules"`
+	Rules windows.Rules `json:"rules,omitempty" yaml:"sql_rules" print:"nonzero"`
 
 	// Shuffle says which of the hub's shuffle topics the pipeline uses, counted from 0. The hub sets it
 	// when it stores the definition.
