@@ -52,6 +52,13 @@ func Decode(b []byte, comments Comments) ([]byte, error) {
 	return text, nil
 }
 
+// ReadsBack reports whether [Decode] returns a text unchanged, so that a file can stand for the text.
+// Such a text has no carriage return.
+func ReadsBack(text string) bool {
+	read, err := Decode([]byte(text), nil)
+	return err == nil && string(read) == text
+}
+
 // toUTF8 decodes UTF-16 and leaves other bytes as they are, without the mark in front.
 func toUTF8(b []byte) ([]byte, error) {
 	kind, skip := encodingOf(b)

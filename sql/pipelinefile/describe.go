@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"reflect"
-	"regexp"
 	"strings"
 
 	"github.com/gemello/gemello/device/resource"
@@ -23,11 +22,8 @@ const Recomputes = "the open windows are recomputed from the log, and the new qu
 // Finishes takes the place of Recomputes if those records are gone.
 const Finishes = "retention has deleted records of the open windows, so the previous query finishes those windows before the new query takes over"
 
-var (
-	windowsLineEnd = regexp.MustCompile(`\r+\n`)
-	// The name of a function has no dot, so its file is none of these.
-	sourceFiles = map[string]string{"proto": "/payload.proto", "schema": "/payload.avsc", "decoder": "/payload.decoder.js"}
-)
+// The name of a function has no dot, so its file is none of these.
+var sourceFiles = map[string]string{"proto": "/payload.proto", "schema": "/payload.avsc", "decoder": "/payload.decoder.js"}
 
 type description struct {
 	resource.Resource
@@ -94,11 +90,11 @@ func (r *description) set(key string, value any) {
 
 // code adds a file and returns its name. It returns the text itself if reading the file would give another text.
 func (r *description) code(suffix, text string) string {
-	if read, err := textfile.Decode([]byte(text), nil); err != nil || string(read) != text {
+	if !textfile.ReadsBack(text) {
 		return text
 	}
 	name := resource.FileName(r.Name) + suffix
-	r.Files = append(r.Files, resource.File{Name: name, Text: windowsLineEnd.ReplaceAllString(text, "\n")})
+	r.Files = append(r.Files, resource.File{Name: name, Text: text})
 	return name
 }
 

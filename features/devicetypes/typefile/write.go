@@ -82,7 +82,7 @@ func dropDefaults(d *definition.Driver) {
 // moveOut replaces a source with the name of a file, unless reading that file would change more than line ends.
 func moveOut(source *pipeline.Source, name string) []resource.File {
 	text := strings.ReplaceAll(string(*source), "\r\n", "\n")
-	if read, _ := textfile.Decode([]byte(text), nil); text == "" || string(read) != text || strings.Contains(text, "\r") {
+	if text == "" || !textfile.ReadsBack(text) {
 		return nil
 	}
 	*source = pipeline.Source(name)
