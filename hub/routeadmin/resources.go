@@ -19,33 +19,54 @@ import (
 // etagOf hashes a stored form, in which the secrets are sealed.
 func etagOf(stored any) string { return resource.Sum(rest.Marshal(stored)) }
 
-// resourcesOf describes the parts of a routing. The switches exist only while one is not at its default.
-func (a Routing) resourcesOf(r devices.Routing) map[resource.Ref]*resource.Resource {
+// routingKinds are the kinds of resources that make up a routing.
+var routingKinds = []resource.Kind{resource.Webhook, resource.Route, resource.Enrichment, resource.Routing}
+
+// resourcesOf describes the parts of a routing that have one of these kinds. The switches exist only while
+// one is not at its default.
+func (a Routing) resourcesOf(r devices.Routing, kinds ...resource.Kind) map[resource.Ref]*resource.Resource {
 	all := map[resource.Ref]*resource.Resource{}
 	add := func(described *resource.Resource, stored any) {
 		described.ETag = etagOf(stored)
 		all[described.Ref] = described
 	}
-	for _, route := range r.Canonical().Routes {
-		add(DescribeRoute(route), route)
-	}
-	for _, e := range r.Enrichments {
-		add(DescribeEnrichment(e), e)
-	}
-	for i, w := range r.Webhooks {
-		address, addressErr := webhookAddress(a.Sealer, &w)
-		authorization, err := a.authorization(&r, i)
-		described := DescribeWebhook(w.Name, address, authorization)
-		if err != nil || addressErr != nil {
-			described.Problem = "the webhook's secrets cannot be read; apply the webhook again"
+
+	for _, kind := range kinds {
+		switch kind {
+		case resource.Route:
+			for _, route := range r.Canonical().Routes {
+				add(DescribeRoute(route), route)
+			}
+		case resource.Enrichment:
+			for _, e := range r.Enrichments {
+				add(DescribeEnrichment(e), e)
+			}
+		case resource.Webhook:
+			for i, w := range r.Webhooks {
+				add(a.describeStoredWebhook(&r, i), w)
+			}
+		case resource.Routing:
+			word := map[bool]string{true: "on", false: "off"}
+			s := Switches{SwitchesName, word[!r.NoFallback], word[!r.HideSystemEvents], word[!r.HourlyTwinActivity]}
+			if s != DefaultSwitches() {
+				add(s.Describe(), s)
+			}
 		}
-		add(described, w)
-	}
-	word := map[bool]string{true: "on", false: "off"}
-	if s := (Switches{SwitchesName, word[!r.NoFallback], word[!r.HideSystemEvents], word[!r.HourlyTwinActivity]}); s != DefaultSwitches() {
-		add(s.Describe(), s)
 	}
 	return all
+}
+
+// describeStoredWebhook opens the secrets of the webhook at index i, and describes the webhook.
+func (a Routing) describeStoredWebhook(r *devices.Routing, i int) *resource.Resource {
+	w := r.Webhooks[i]
+	address, addressErr := webhookAddress(a.Sealer, &w)
+	authorization, err := a.authorization(r, i)
+
+	described := DescribeWebhook(w.Name, address, authorization)
+	if err != nil || addressErr != nil {
+		described.Problem = "the webhook's secrets cannot be read; apply the webhook again"
+	}
+	return described
 }
 
 // Sources lists the four kinds of the routing. configured is the routing of the node's configuration.
@@ -54,11 +75,11 @@ func (a Routing) Sources(configured *api.RoutingChange, limits map[resource.Kind
 	for _, ref := range refsOf(configured) {
 		names[ref.Kind] = append(names[ref.Kind], ref.Name)
 	}
-	for _, kind := range []resource.Kind{resource.Webhook, resource.Route, resource.Enrichment, resource.Routing} {
+
+	for _, kind := range routingKinds {
 		list := func(context.Context, users.User) ([]*resource.Resource, error) {
 			stored, err := a.Node.Routing()
-			all := slices.Collect(maps.Values(a.resourcesOf(stored)))
-			return slices.DeleteFunc(all, func(r *resource.Resource) bool { return r.Kind != kind }), err
+			return slices.Collect(maps.Values(a.resourcesOf(stored, kind))), err
 		}
 		sources = append(sources, resource.Source{Kind: kind, Right: users.ReadHub, List: list, Limit: limits[kind], Configured: names[kind]})
 	}
@@ -91,14 +112,14 @@ func (a Routing) edit(ctx context.Context, action, object string, refs []resourc
 		if slices.Contains(ifMatch, etagOf(r)) || slices.Contains(ifMatch, "*") {
 			request.IfMatch = nil
 		}
-		before := a.resourcesOf(*r)
+		before := a.resourcesOf(*r, routingKinds...)
 		if len(request.IfMatch) > 0 && !slices.ContainsFunc(refs, func(ref resource.Ref) bool { return before[ref] != nil }) {
 			return nil, fmt.Errorf("the routing was changed after you loaded it; load it again and repeat your change%.0w", device.ErrPrecondition)
 		}
 		if err := cmp.Or(change(r), a.sealAddresses(r)); err != nil {
 			return nil, err
 		}
-		after := a.resourcesOf(*r)
+		after := a.resourcesOf(*r, routingKinds...)
 		for _, ref := range refs {
 			old, next := before[ref], after[ref]
 			if old == nil && next == nil { // the switches stay at their defaults

@@ -53,15 +53,19 @@ func pictureFile(dashboard, name string, value []byte) resource.File {
 func (c *Catalog) Source() resource.Source {
 	source := collection().Source(c.settings, users.ReadHub)
 	withPlaceholders := source.List
+	files := &pictureFiles{}
+
 	source.List = func(ctx context.Context, u users.User) ([]*resource.Resource, error) {
-		pictures, _ := c.settings.WithPrefix(settings.DashboardPicture)
+		values, _ := c.settings.WithPrefix(settings.DashboardPicture)
+		pictures := files.describe(values)
+
 		all, err := withPlaceholders(ctx, u)
 		for i, r := range all {
 			all[i] = new(*r)
 			all[i].Files = slices.Clone(r.Files)
 			for n, file := range r.Files {
-				if value := pictures[pictureKey(r.Name, PictureName(file))]; value != nil {
-					all[i].Files[n] = pictureFile(r.Name, PictureName(file), value)
+				if picture, ok := pictures[pictureKey(r.Name, PictureName(file))]; ok {
+					all[i].Files[n] = picture.file
 				}
 			}
 		}
