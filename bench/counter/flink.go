@@ -4,9 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"os"
 	"strconv"
-	"strings"
 
 	"github.com/gemello/gemello/bench"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -27,17 +25,16 @@ func (r *run) compareWithFlink(ctx context.Context, out io.Writer) error {
 }
 
 func (r *run) measureFlink(ctx context.Context, backend string, out io.Writer) error {
-	dir, err := os.MkdirTemp(r.Dir, "gemello-bench-flink-")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
 	topic := r.output + "-" + backend
 	if err := r.log.EnsureTopics(ctx, eventlog.TopicSpec{Name: topic, Partitions: partitions}); err != nil {
 		return err
 	}
-	printed, _, err := bench.RunPeerScript(ctx, r.Flink, "counter", strings.Join(r.hub.Kafka, ","), r.In, topic, dir,
-		backend, fmt.Sprint(r.Records), fmt.Sprint(r.Renew), fmt.Sprint(r.Grace.Milliseconds()))
+
+	job := bench.FlinkJob{
+		Name: "counter", Seeds: r.hub.Kafka, In: r.In, Out: topic,
+		Options: []string{backend, fmt.Sprint(r.Records), fmt.Sprint(r.Renew), fmt.Sprint(r.Grace.Milliseconds())},
+	}
+	printed, _, err := job.Run(ctx, r.Flink, r.Dir)
 	if err != nil {
 		return err
 	}
@@ -45,6 +42,7 @@ func (r *run) measureFlink(ctx context.Context, backend string, out io.Writer) e
 	if err != nil {
 		return fmt.Errorf("the script printed no CPU time: %w", err)
 	}
+
 	if err := r.expect(ctx, topic, 0, r.counts); err != nil {
 		return err
 	}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -110,11 +109,7 @@ func (r *run) deleteHub(ctx context.Context, hub string) error {
 
 // flink runs a query by the script of the peer.
 func (r *run) flink(ctx context.Context, query int, out string) (time.Duration, error) {
-	dir, err := os.MkdirTemp(r.Dir, "gemello-bench-flink-")
-	if err != nil {
-		return 0, err
-	}
-	defer os.RemoveAll(dir)
-	_, cpu, err := bench.RunPeerScript(ctx, r.Flink, fmt.Sprint("q", query), strings.Join(r.Seeds, ","), r.Topic, out, dir)
+	job := bench.FlinkJob{Name: fmt.Sprint("q", query), Seeds: r.Seeds, In: r.Topic, Out: out}
+	_, cpu, err := job.Run(ctx, r.Flink, r.Dir)
 	return cpu, err
 }
