@@ -44,7 +44,7 @@ const (
 
 // topicExpiry is what a node knows about the retention of one topic.
 type topicExpiry struct {
-	offsets, before map[int32]eventlog.Range // of this round and the previous round
+	offsets, before map[int32]eventlog.Range // of this round and the previous round, without Stable
 	err             error                    // why offsets are not from this round
 
 	maxAge  time.Duration
@@ -107,7 +107,7 @@ func (w *expiryWatch) topic(ctx context.Context, name string) *topicExpiry {
 		t = &topicExpiry{maxAge: longestAge}
 	}
 	t.before = t.offsets
-	t.offsets, t.err = w.Log.Offsets(ctx, name)
+	t.offsets, t.err = w.Log.OuterOffsets(ctx, name)
 	w.current[name] = t
 	return t
 }

@@ -246,19 +246,34 @@ type Range struct{ Start, Stable, High int64 }
 // a partition are asked for one after the other, Start first, so on a log in
 // motion Start <= Stable <= High still holds unless retention passes Stable.
 func (l *Log) Offsets(ctx context.Context, topic string) (map[int32]Range, error) {
+	return l.listRanges(ctx, topic, true)
+}
+
+// OuterOffsets is like [Log.Offsets], but saves a request by leaving Stable at zero.
+func (l *Log) OuterOffsets(ctx context.Context, topic string) (map[int32]Range, error) {
+	return l.listRanges(ctx, topic, false)
+}
+
+func (l *Log) listRanges(ctx context.Context, topic string, withStable bool) (map[int32]Range, error) {
 	info, err := l.Topic(ctx, topic)
 	if err != nil {
 		return nil, err
 	}
+
 	ranges := make(map[int32]Range, info.Partitions)
 	for _, bound := range []struct {
 		list func(context.Context, ...string) (kadm.ListedOffsets, error)
 		set  func(*Range, int64)
+		skip bool
 	}{
-		{adminOf(l).ListStartOffsets, func(r *Range, at int64) { r.Start = at }},
-		{adminOf(l).ListCommittedOffsets, func(r *Range, at int64) { r.Stable = at }},
-		{adminOf(l).ListEndOffsets, func(r *Range, at int64) { r.High = at }},
+		{list: adminOf(l).ListStartOffsets, set: func(r *Range, at int64) { r.Start = at }},
+		{list: adminOf(l).ListCommittedOffsets, set: func(r *Range, at int64) { r.Stable = at }, skip: !withStable},
+		{list: adminOf(l).ListEndOffsets, set: func(r *Range, at int64) { r.High = at }},
 	} {
+		if bound.skip {
+			continue
+		}
+
 		listed, err := listOffsets(ctx, func() (kadm.ListedOffsets, error) { return bound.list(ctx, topic) })
 		if err != nil {
 			return nil, fmt.Errorf("cannot list the offsets of topic %s: %w", topic, err)
