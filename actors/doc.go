@@ -11,6 +11,7 @@
 //     runs jobs and configurations. These four packages do not import each other.
 //   - outages records when the hub could not take messages.
 //   - lead chooses the node for work that a feature does once in a hub.
+//   - backup takes backups of all these parts, and restores them.
 //
 // A device actor is virtual: the first message for a device creates its actor, and an idle
 // actor is stopped (passivated). The actor holds the device's live session, and no state that

@@ -10,6 +10,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/gemello/gemello/actors/backup"
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/queries"
@@ -120,7 +121,7 @@ type Options struct {
 	// Gates are the upgrade gates that features add.
 	Gates []Gate
 	// OwnedTopics are the topics of features, which the node backs up.
-	OwnedTopics []OwnedTopic
+	OwnedTopics []backup.OwnedTopic
 	// Broker says that the node runs the MQTT broker.
 	Broker bool
 	// GenericMQTT allows commands and method calls on MQTT topics other than Azure's.

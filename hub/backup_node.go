@@ -7,7 +7,7 @@ import (
 	"os"
 	"path"
 
-	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/backup"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/textfile"
@@ -19,9 +19,9 @@ type backupAdapter struct{ n *nodeServers }
 var _ api.Backups = backupAdapter{}
 
 func (b backupAdapter) Backup(ctx context.Context, w io.Writer, withKey bool) error {
-	var files []actors.BackupFile
+	var files []backup.File
 	if withKey {
-		files = append(files, actors.BackupFile{Name: datadir.HubKeyFile, Value: b.n.Env.HubKey})
+		files = append(files, backup.File{Name: datadir.HubKeyFile, Value: b.n.Env.HubKey})
 		entries, err := os.ReadDir(b.n.Env.Data.Join(datadir.PkiDir))
 		if err != nil && !os.IsNotExist(err) {
 			return fmt.Errorf("cannot write the backup: %w", err)
@@ -34,7 +34,7 @@ func (b backupAdapter) Backup(ctx context.Context, w io.Writer, withKey bool) er
 			if err != nil {
 				return fmt.Errorf("cannot write the backup: %w", err)
 			}
-			files = append(files, actors.BackupFile{Name: path.Join(datadir.PkiDir, e.Name()), Value: v})
+			files = append(files, backup.File{Name: path.Join(datadir.PkiDir, e.Name()), Value: v})
 		}
 	}
 	for _, h := range b.n.features {

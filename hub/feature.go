@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/backup"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/access"
 	"github.com/gemello/gemello/api/pipelineapi"
@@ -44,13 +45,13 @@ type Feature struct {
 	Gates []actors.Gate
 	// Topics declares the topics that the feature owns in a hub. It may be nil. The feature claims a topic
 	// with [Parts.Topics] before it creates the topic.
-	Topics func(hub string) []actors.OwnedTopic
+	Topics func(hub string) []backup.OwnedTopic
 	// Open creates the feature's parts. If Open fails, it must release what it has created.
 	Open func(*Parts) (*Hooks, error)
 }
 
 // OwnedTopics returns the topics that features own in a hub.
-func OwnedTopics(features []Feature, hub string) (topics []actors.OwnedTopic) {
+func OwnedTopics(features []Feature, hub string) (topics []backup.OwnedTopic) {
 	for _, f := range features {
 		if f.Topics != nil {
 			topics = append(topics, f.Topics(hub)...)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/backup"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/device"
@@ -100,7 +101,7 @@ func partitionsInUse(ctx context.Context, log *eventlog.Log, names eventlog.Topi
 }
 
 // limitPartitions makes the log ignore the partitions that were added to the topics of the hub and its features.
-func limitPartitions(log *eventlog.Log, cfg *config.Config, owned []actors.OwnedTopic) {
+func limitPartitions(log *eventlog.Log, cfg *config.Config, owned []backup.OwnedTopic) {
 	claimable := make([]eventlog.TopicSpec, len(owned))
 	for i := range owned {
 		claimable[i] = owned[i].TopicSpec

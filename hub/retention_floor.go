@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/backup"
 )
 
 // Floor says what a feature needs of a topic with one partition. Neither function may block.
@@ -17,14 +18,14 @@ type Floor struct {
 
 // retentionFloor tells the embedded log, which starts before the cores and features, what they still need.
 type retentionFloor struct {
-	owned    []actors.OwnedTopic
+	owned    []backup.OwnedTopic
 	node     atomic.Pointer[actors.Node] // nil until the cores run
 	features atomic.Pointer[featureSet]  // nil until the features are open
 }
 
 func (f *retentionFloor) get(topic string, partition int32) (int64, bool) {
 	node := f.node.Load()
-	if node == nil || f.features.Load() == nil && slices.ContainsFunc(f.owned, func(t actors.OwnedTopic) bool { return t.Name == topic }) {
+	if node == nil || f.features.Load() == nil && slices.ContainsFunc(f.owned, func(t backup.OwnedTopic) bool { return t.Name == topic }) {
 		return 0, true // nothing is known yet, so everything is kept
 	}
 	if floor, ok := f.ofFeature(topic); ok {

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/backup"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
@@ -48,7 +48,7 @@ func describeTopics(ctx context.Context, log *eventlog.Log, specs []eventlog.Top
 // emptied would otherwise look like a stranger's. What is merely unwise gives a warning, and so
 // does a log that does not show the settings. Afterwards, cfg has the hub's number of partitions,
 // and the log ignores any further partitions of the hub's topics and of the owned topics.
-func checkTopics(ctx context.Context, log *eventlog.Log, cfg *config.Config, logger *slog.Logger, owned ...actors.OwnedTopic) error {
+func checkTopics(ctx context.Context, log *eventlog.Log, cfg *config.Config, logger *slog.Logger, owned ...backup.OwnedTopic) error {
 	specs := append(allHubTopics(cfg, TopicOptions(cfg)), actorTopics(ctx, log, cfg.Hub)...)
 	described, err := describeTopics(ctx, log, specs)
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/backup"
 	"github.com/gemello/gemello/actors/lead"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api"
@@ -47,8 +48,8 @@ func Feature(adapt func(*engine.Options)) hub.Feature {
 }
 
 // topics declares the topic of the alarms' state, which the claim of the topic of alarm events covers.
-func topics(hubName string) []actors.OwnedTopic {
-	return []actors.OwnedTopic{{
+func topics(hubName string) []backup.OwnedTopic {
+	return []backup.OwnedTopic{{
 		TopicSpec: eventlog.AlarmStateTopic(hubName), Owner: "the alarms", Level: actors.LevelAlarms, Backup: backupfile.KindAlarm,
 		// The records whose keys begin with a capital letter have offsets, which mean nothing in another log.
 		Omit: func(key string) bool { return key != "" && key[0] >= 'A' && key[0] <= 'Z' },

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/backup"
 	"github.com/gemello/gemello/actors/lead"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api"
@@ -92,9 +93,9 @@ func supervisorOptions(p *hub.Parts, r router.Rights, role *lead.Role) superviso
 }
 
 // topics declares the broker's topics. Only the supervisor creates the log, with the retention of logTopic.
-func topics(hubName string) []actors.OwnedTopic {
+func topics(hubName string) []backup.OwnedTopic {
 	const owner = "the MQTT broker"
-	return []actors.OwnedTopic{
+	return []backup.OwnedTopic{
 		{TopicSpec: eventlog.MQTTLogTopic(hubName, 0, 0), Owner: owner, Level: actors.LevelMQTT},
 		{TopicSpec: eventlog.MQTTStateTopic(hubName), Owner: owner, Level: actors.LevelMQTT, Backup: backupfile.KindMQTT},
 	}

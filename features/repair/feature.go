@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/backup"
 	"github.com/gemello/gemello/actors/lead"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
@@ -37,8 +38,8 @@ func Feature(adapt func(*leader.Options)) hub.Feature {
 }
 
 // topics declares the topic for backups. The pipelines claim it, once all nodes have version 6 of the SQL rules.
-func topics(hubName string) []actors.OwnedTopic {
-	return []actors.OwnedTopic{{TopicSpec: eventlog.RepairsTopic(hubName), Owner: "the repairs", Backup: backupfile.KindTopic}}
+func topics(hubName string) []backup.OwnedTopic {
+	return []backup.OwnedTopic{{TopicSpec: eventlog.RepairsTopic(hubName), Owner: "the repairs", Backup: backupfile.KindTopic}}
 }
 
 func options(p *hub.Parts) leader.Options {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/backup"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -24,7 +25,7 @@ type Topics struct {
 // Claim reserves the names of topics, unless the hub has done so. From then on only nodes can read or write
 // such topics. If a name is in use, the error wraps device.ErrArgument. During an upgrade it wraps
 // device.ErrUnavailable.
-func (c Topics) Claim(ctx context.Context, topics ...actors.OwnedTopic) error {
+func (c Topics) Claim(ctx context.Context, topics ...backup.OwnedTopic) error {
 	if topics = c.unclaimed(topics); len(topics) == 0 {
 		return nil
 	}
@@ -44,7 +45,7 @@ func (c Topics) Claim(ctx context.Context, topics ...actors.OwnedTopic) error {
 }
 
 // Check returns an error that wraps device.ErrArgument if Claim would find a name in use. It changes nothing.
-func (c Topics) Check(ctx context.Context, topics ...actors.OwnedTopic) error {
+func (c Topics) Check(ctx context.Context, topics ...backup.OwnedTopic) error {
 	shared := c.Node.SharedSettings()
 	err := c.checkFree(ctx, c.unclaimed(topics), shared.Snapshot())
 	// The topics may exist because another node has just claimed them.
@@ -54,11 +55,11 @@ func (c Topics) Check(ctx context.Context, topics ...actors.OwnedTopic) error {
 	return err
 }
 
-func (c Topics) unclaimed(topics []actors.OwnedTopic) []actors.OwnedTopic {
-	return slices.DeleteFunc(slices.Clone(topics), func(t actors.OwnedTopic) bool { return c.Node.SharedSettings().Claimed(c.Hub, t.Name) })
+func (c Topics) unclaimed(topics []backup.OwnedTopic) []backup.OwnedTopic {
+	return slices.DeleteFunc(slices.Clone(topics), func(t backup.OwnedTopic) bool { return c.Node.SharedSettings().Claimed(c.Hub, t.Name) })
 }
 
-func (c Topics) checkFree(ctx context.Context, topics []actors.OwnedTopic, values map[string][]byte) error {
+func (c Topics) checkFree(ctx context.Context, topics []backup.OwnedTopic, values map[string][]byte) error {
 	for _, t := range topics {
 		topic := t.Name
 		use, err := c.useOf(ctx, topic)

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/backup"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/pipelineapi"
@@ -356,13 +356,13 @@ func restore(t *testing.T, saved []byte, log *eventlog.Log, partitions int32) {
 	if !errors.Is(err, io.EOF) {
 		t.Fatal(err)
 	}
-	plan, err := actors.PlanRestore(t.Context(), actors.RestorePlanOptions{
+	plan, err := backup.PlanRestore(t.Context(), backup.RestorePlanOptions{
 		Verified: verified, Open: open, Partitions: partitions, Now: time.Now(), OwnedTopics: hub.OwnedTopics(features.All(features.Options{}), verified.Header.Hub),
 	})
 	must(err)
 	in, err := open()
 	must(err)
-	must(actors.Restore(t.Context(), in, actors.RestoreOptions{Log: log, Plan: plan, Now: time.Now()}))
+	must(backup.Restore(t.Context(), in, backup.RestoreOptions{Log: log, Plan: plan, Now: time.Now()}))
 }
 
 func TestAClusterRecordsOnOneNodeAndAnswersOnAll(t *testing.T) {

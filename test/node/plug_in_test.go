@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/backup"
 	"github.com/gemello/gemello/actors/lead"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api"
@@ -43,9 +44,9 @@ func guestBook() hub.Feature {
 	}
 }
 
-func guestBookTopics(hubName string) []actors.OwnedTopic {
+func guestBookTopics(hubName string) []backup.OwnedTopic {
 	spec := eventlog.TopicSpec{Name: eventlog.HubTopic(hubName, "guests"), Partitions: 1, Compacted: true, Internal: true}
-	return []actors.OwnedTopic{{TopicSpec: spec, Owner: "the guest book", Level: guestBookLevel, Backup: backupfile.KindTopic}}
+	return []backup.OwnedTopic{{TopicSpec: spec, Owner: "the guest book", Level: guestBookLevel, Backup: backupfile.KindTopic}}
 }
 
 func signGuestBook(ctx context.Context, p *hub.Parts) error {
@@ -104,7 +105,7 @@ func TestANewFeaturesTopicIsHiddenAndSurvivesARestore(t *testing.T) {
 	file := n.Must("GET", "/backup", "")
 	n.Stop()
 
-	o := actors.RestorePlanOptions{Open: func() (*backupfile.Reader, error) { return backupfile.NewReader(strings.NewReader(file)) }, Partitions: 2, Now: time.Now()}
+	o := backup.RestorePlanOptions{Open: func() (*backupfile.Reader, error) { return backupfile.NewReader(strings.NewReader(file)) }, Partitions: 2, Now: time.Now()}
 	var err error
 	for o.Verified, err = o.Open(); err == nil; {
 		_, err = o.Verified.Next()
@@ -112,18 +113,18 @@ func TestANewFeaturesTopicIsHiddenAndSurvivesARestore(t *testing.T) {
 	if !errors.Is(err, io.EOF) {
 		t.Fatal(err)
 	}
-	if _, err := actors.PlanRestore(t.Context(), o); err == nil || !strings.Contains(err.Error(), "does not know its topic") {
+	if _, err := backup.PlanRestore(t.Context(), o); err == nil || !strings.Contains(err.Error(), "does not know its topic") {
 		t.Errorf("a build without the feature plans the restore with the error %v", err)
 	}
 	o.OwnedTopics = hub.OwnedTopics(append(features.All(features.Options{}), guestBook()), "gemello")
-	plan, err := actors.PlanRestore(t.Context(), o)
+	plan, err := backup.PlanRestore(t.Context(), o)
 	in, unreadable := o.Open()
 	if err := errors.Join(err, unreadable); err != nil {
 		t.Fatal(err)
 	}
 	log, server := logtest.Start(t, logtest.Options{Remote: true})
 	c := historyConfig(t, server.Addr())
-	if err := actors.Restore(t.Context(), in, actors.RestoreOptions{Log: log, Topics: hub.TopicOptions(c), Plan: plan, Now: o.Now}); err != nil {
+	if err := backup.Restore(t.Context(), in, backup.RestoreOptions{Log: log, Topics: hub.TopicOptions(c), Plan: plan, Now: o.Now}); err != nil {
 		t.Fatal(err)
 	}
 	n = startGuestNode(t, "b", c, guestBook())

@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/backup"
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/features"
 	"github.com/gemello/gemello/hub"
@@ -141,8 +141,8 @@ func (c *restoreCommand) verify(name string) (r *backupfile.Reader, key []byte, 
 	return r, key, nil
 }
 
-func (c *restoreCommand) plan(ctx context.Context, file io.ReadSeeker, verified *backupfile.Reader) (*actors.RestorePlan, error) {
-	return actors.PlanRestore(ctx, actors.RestorePlanOptions{
+func (c *restoreCommand) plan(ctx context.Context, file io.ReadSeeker, verified *backupfile.Reader) (*backup.RestorePlan, error) {
+	return backup.PlanRestore(ctx, backup.RestorePlanOptions{
 		Verified: verified, Open: func() (*backupfile.Reader, error) { return c.reread(file) },
 		Partitions: cmp.Or(int32(c.partitions), verified.Header.Partitions), Hold: c.hold, Now: time.Now(),
 		OwnedTopics: hub.OwnedTopics(features.All(features.Options{}), verified.Header.Hub),

@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/backup"
 	"github.com/gemello/gemello/cmd/gemello/backupcmd"
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/cmd/gemello/cmdtest"
@@ -49,7 +49,7 @@ func plannedTarget(t *testing.T, file string, partitions int) *backupcmd.Restore
 	if err != nil {
 		t.Fatal(err)
 	}
-	plan, err := actors.PlanRestore(t.Context(), actors.RestorePlanOptions{
+	plan, err := backup.PlanRestore(t.Context(), backup.RestorePlanOptions{
 		Verified: verified, Open: func() (*backupfile.Reader, error) { return backupfile.NewReader(openBackup(t, file)) },
 		Partitions: cmp.Or(int32(partitions), verified.Header.Partitions), Now: time.Now(),
 		OwnedTopics: hub.OwnedTopics(features.All(features.Options{}), verified.Header.Hub),

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/backup"
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/internal/printable"
@@ -14,7 +14,7 @@ import (
 )
 
 // print describes a restore that is complete, or a dry run.
-func (c *restoreCommand) print(name string, r *backupfile.Reader, plan *actors.RestorePlan) error {
+func (c *restoreCommand) print(name string, r *backupfile.Reader, plan *backup.RestorePlan) error {
 	if c.json {
 		header := r.Header
 		header.Partitions = plan.Partitions // scripts start the hub with this number
@@ -78,7 +78,7 @@ func repartitionText(r *devices.RepartitionReport) string {
 }
 
 // notRestored lists what the old hub has and the restored hub lacks.
-func notRestored(h *backupfile.Header, plan *actors.RestorePlan) []string {
+func notRestored(h *backupfile.Header, plan *backup.RestorePlan) []string {
 	list := []string{
 		"changes that were made after the backup",
 		"telemetry and events, including those that consumers, sinks and webhooks have not received yet",

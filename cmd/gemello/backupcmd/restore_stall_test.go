@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/backup"
 	"github.com/gemello/gemello/cmd/gemello/cmdtest"
 	"github.com/gemello/gemello/persistence/backupfile"
 )
@@ -20,14 +20,14 @@ func TestARestoreGivesUpOnAStalledLog(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = plannedTarget(t, file, 0).Fill(t.Context(), in, actors.RestoreOptions{
+	err = plannedTarget(t, file, 0).Fill(t.Context(), in, backup.RestoreOptions{
 		Log: log, StallTimeout: 200 * time.Millisecond,
 		Begin: func(ctx context.Context, _ string, _ int32, _ int64) error {
 			<-ctx.Done()
 			return ctx.Err()
 		},
 	})
-	if !errors.Is(err, actors.ErrRestoreStalled) || errors.Is(err, context.Canceled) {
+	if !errors.Is(err, backup.ErrRestoreStalled) || errors.Is(err, context.Canceled) {
 		t.Fatalf("got %v, want a stall that does not look like an interruption", err)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/backup"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
@@ -30,7 +30,7 @@ type RestoreTarget struct {
 	Network sockets.Network // leads to Kafka; nil: the machine's
 	Logger  *slog.Logger
 	Header  *backupfile.Header
-	Plan    *actors.RestorePlan
+	Plan    *backup.RestorePlan
 }
 
 // Prepare makes the directory; key goes into it unless it is nil.
@@ -105,10 +105,10 @@ func (t *RestoreTarget) config() *config.Config {
 }
 
 // Fill writes the backup into a log.
-func (t *RestoreTarget) Fill(ctx context.Context, in *backupfile.Reader, o actors.RestoreOptions) error {
+func (t *RestoreTarget) Fill(ctx context.Context, in *backupfile.Reader, o backup.RestoreOptions) error {
 	o.File = func(name string, value []byte) error { return t.WriteFile(t.Header, name, value) }
 	o.Topics, o.Now, o.Plan = hub.TopicOptions(t.config()), time.Now(), t.Plan
-	if err := actors.Restore(ctx, in, o); err != nil {
+	if err := backup.Restore(ctx, in, o); err != nil {
 		return fmt.Errorf("restore: %w", err)
 	}
 	return nil
@@ -133,12 +133,12 @@ func (t *RestoreTarget) fillOwnLog(ctx context.Context, in *backupfile.Reader) (
 		return err
 	}
 	defer log.Close()
-	return t.Fill(ctx, in, actors.RestoreOptions{Log: log, Begin: server.Begin})
+	return t.Fill(ctx, in, backup.RestoreOptions{Log: log, Begin: server.Begin})
 }
 
 // fillKafka fills a log that nodes share, or leaves it as it was.
 func (t *RestoreTarget) fillKafka(ctx context.Context, in *backupfile.Reader) error {
-	if err := t.Fill(ctx, in, actors.RestoreOptions{Log: t.log}); err != nil {
+	if err := t.Fill(ctx, in, backup.RestoreOptions{Log: t.log}); err != nil {
 		return errors.Join(err, t.removeTopics(ctx))
 	}
 	return nil

@@ -92,6 +92,8 @@ var directions = []direction{
 		why: "it keeps values and does nothing about them"},
 	{from: []string{"actors/queries", "actors/streams", "actors/routing", "actors/fleet"}, not: []string{"actors", "actors/queries", "actors/streams", "actors/routing", "actors/fleet", "cluster/...", "ingest/...", "api/..."},
 		why: "a node starts and joins them: none knows the others"},
+	{from: []string{"actors/backup"}, not: []string{"actors", "cluster/...", "ingest/...", "api/..."},
+		why: "a restore runs without a node"},
 	{from: []string{"actors"}, not: []string{"ingest/...", "api/...", "cluster/..."}, but: []string{"ingest", "cluster/peers"},
 		why: "hosts are called through interfaces of the caller and call the device actors through their own; of ingest only the session contract is shared"},
 	{from: []string{"ingest"}, not: []string{"actors/...", "persistence/...", "cluster/...", "api/..."},

@@ -1,4 +1,4 @@
-package actorbackup
+package backup
 
 import (
 	"reflect"
@@ -17,8 +17,8 @@ func TestASlowBackupReadsOnToANewerEnd(t *testing.T) {
 		t.Fatal(err)
 	}
 	logtest.Commit(t, log, topic.Name, now.UnixMilli(), "replaced", "noted")
-	o := Options{Hub: "h", Log: log, Dir: t.TempDir(), Now: func() time.Time { return now }}
-	s, err := Take(t.Context(), o, map[string][]byte{p.Key: p.Value}, &backupfile.Header{})
+	o := actorOptions{Hub: "h", Log: log, Dir: t.TempDir(), Now: func() time.Time { return now }}
+	s, err := snapshotActors(t.Context(), o, map[string][]byte{p.Key: p.Value}, &backupfile.Header{})
 	if err != nil {
 		t.Fatal(err)
 	}

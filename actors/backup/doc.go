@@ -1,8 +1,8 @@
-// Package actorbackup copies the state of the actors that users write into a backup, and back into a log.
+// Package backup copies the state of the actors that users write into a backup, and back into a log.
 // Package sql/actor describes that state, and docs/internals/formats/backup.md the entries.
 //
-// A backup calls [Await], takes its copy of the settings, and makes a [Snapshot] of the actors in that
-// copy. A restore shows all entries to a [Plan], creates the plan's topics, and writes the records that the
+// A backup calls [awaitActors], takes its copy of the settings, and makes a [actorSnapshot] of the actors in that
+// copy. A restore shows all entries to a [actorPlan], creates the plan's topics, and writes the records that the
 // plan makes of the entries.
 //
 // # Invariants
@@ -16,10 +16,10 @@
 // # Actors that feed actors
 //
 // Partitions commit independently, so some rows are always on their way from one actor to the next, and a
-// backup has no such rows. The order in which [Take] notes the ends of the topics decides their fate.
+// backup has no such rows. The order in which [snapshotActors] notes the ends of the topics decides their fate.
 //
 //   - Over a topic, the restored pipeline reads its input again, and each actor drops the rows that it has
 //     had. So the listener comes last, after a wait for the rows that the first actor will not emit again.
 //   - Over devices, nothing is read again and no position is kept. So the listener comes first, or it could
 //     get the row of a timer twice. It misses the rows that were on their way.
-package actorbackup
+package backup

@@ -1,4 +1,4 @@
-package actorbackup
+package backup
 
 import (
 	"errors"
@@ -15,8 +15,8 @@ import (
 	"github.com/gemello/gemello/sql/actor"
 )
 
-// Plan turns the entries of a backup into the records of a restored hub's actors.
-type Plan struct {
+// actorPlan turns the entries of a backup into the records of a restored hub's actors.
+type actorPlan struct {
 	hub      string
 	from, to int32 // partitions of the hub
 	list     []*restored
@@ -33,16 +33,16 @@ type restored struct {
 	earlier [][]actor.Position
 }
 
-// Sink takes a record for the restored log.
-type Sink func(topic string, partition int32, key string, value []byte) error
+// recordSink takes a record for the restored log.
+type recordSink func(topic string, partition int32, key string, value []byte) error
 
-// NewPlan begins the plan for a restored hub with a number of partitions.
-func NewPlan(h *backupfile.Header, partitions int32) *Plan {
-	return &Plan{hub: h.Hub, from: h.Partitions, to: partitions, byID: map[string]*restored{}}
+// newActorPlan begins the plan for a restored hub with a number of partitions.
+func newActorPlan(h *backupfile.Header, partitions int32) *actorPlan {
+	return &actorPlan{hub: h.Hub, from: h.Partitions, to: partitions, byID: map[string]*restored{}}
 }
 
 // Check must get each entry of the backup once, in order, before the other methods are called.
-func (p *Plan) Check(e *backupfile.Entry) error {
+func (p *actorPlan) Check(e *backupfile.Entry) error {
 	if e.Kind == backupfile.KindSetting {
 		return p.addStates(e.Key, e.Value)
 	}
@@ -65,7 +65,7 @@ func (p *Plan) Check(e *backupfile.Entry) error {
 	return nil
 }
 
-func (p *Plan) addStates(key string, value []byte) error {
+func (p *actorPlan) addStates(key string, value []byte) error {
 	if p.from != p.to {
 		value = settings.Repartitioned(key, value)
 	}
@@ -83,7 +83,7 @@ func (p *Plan) addStates(key string, value []byte) error {
 }
 
 // find returns the state of an entry, and the key of its record. That key is empty in the first entry.
-func (p *Plan) find(e *backupfile.Entry) (*restored, string, error) {
+func (p *actorPlan) find(e *backupfile.Entry) (*restored, string, error) {
 	id, key, _ := strings.Cut(e.Key, "/")
 	if r := p.byID[id]; r != nil && (key == "" || r.last != nil) {
 		return r, key, nil
@@ -91,7 +91,7 @@ func (p *Plan) find(e *backupfile.Entry) (*restored, string, error) {
 	return nil, "", damaged(e, errors.New("the backup has no such actor"))
 }
 
-func (p *Plan) begin(r *restored, e *backupfile.Entry) error {
+func (p *actorPlan) begin(r *restored, e *backupfile.Entry) error {
 	n, err := strconv.Atoi(string(e.Value))
 	switch {
 	case err != nil || n < 1 || n > int(p.from):
@@ -126,7 +126,7 @@ func damaged(e *backupfile.Entry, err error) error {
 }
 
 // Topics returns the topics that the restore creates.
-func (p *Plan) Topics() (topics []eventlog.TopicSpec) {
+func (p *actorPlan) Topics() (topics []eventlog.TopicSpec) {
 	for _, r := range p.list {
 		if r.last != nil {
 			topics = append(topics, r.topic)
@@ -136,7 +136,7 @@ func (p *Plan) Topics() (topics []eventlog.TopicSpec) {
 }
 
 // Reserved returns the topics that must not exist before the restore.
-func (p *Plan) Reserved() (names []string) {
+func (p *actorPlan) Reserved() (names []string) {
 	for _, r := range p.list {
 		names = append(names, r.topic.Name)
 	}
@@ -144,7 +144,7 @@ func (p *Plan) Reserved() (names []string) {
 }
 
 // NoteState must get each entry of backupfile.KindState before the first call of Move.
-func (p *Plan) NoteState(e *backupfile.Entry) error {
+func (p *actorPlan) NoteState(e *backupfile.Entry) error {
 	if p.created == nil {
 		return nil
 	}
@@ -156,7 +156,7 @@ func (p *Plan) NoteState(e *backupfile.Entry) error {
 }
 
 // Move writes the record of an entry of backupfile.KindActor, if the restored hub has such a record.
-func (p *Plan) Move(e *backupfile.Entry, write Sink) error {
+func (p *actorPlan) Move(e *backupfile.Entry, write recordSink) error {
 	r, key, err := p.find(e)
 	if err != nil || key == "" {
 		return err
@@ -182,7 +182,7 @@ func (p *Plan) Move(e *backupfile.Entry, write Sink) error {
 
 // Finish writes the positions of the actors whose input may be read again. Any new partition can have keys
 // of any old partition, so each gets all positions.
-func (p *Plan) Finish(write Sink) error {
+func (p *actorPlan) Finish(write recordSink) error {
 	for _, r := range p.list {
 		progress := actor.Progress{Earlier: r.earlier}
 		if slices.ContainsFunc(r.last, func(at actor.Position) bool { return at != actor.Position{} }) {

@@ -1,4 +1,4 @@
-package actorbackup
+package backup
 
 import (
 	"encoding/json"
@@ -28,8 +28,8 @@ func record(partition int32, key, value string) *backupfile.Entry {
 }
 
 // planOf plans a restore from 3 partitions.
-func planOf(partitions int32, entries ...*backupfile.Entry) (*Plan, error) {
-	p := NewPlan(&backupfile.Header{Hub: "h", Partitions: 3}, partitions)
+func planOf(partitions int32, entries ...*backupfile.Entry) (*actorPlan, error) {
+	p := newActorPlan(&backupfile.Header{Hub: "h", Partitions: 3}, partitions)
 	for _, e := range entries {
 		if err := p.Check(e); err != nil {
 			return nil, err

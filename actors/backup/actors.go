@@ -1,4 +1,4 @@
-package actorbackup
+package backup
 
 import (
 	"cmp"

@@ -1,4 +1,4 @@
-package actorbackup
+package backup
 
 import (
 	"context"
@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	// patience bounds the waits of Await, and those of Take. In silence, a row with an event time waits for
+	// patience bounds the waits of Await, and those of snapshotActors. In silence, a row with an event time waits for
 	// the setting late, which is 5 s by default.
 	patience      = 10 * time.Second
 	parallelWaits = 16
@@ -29,8 +29,8 @@ const (
 	memoryLimit = 16 << 20
 )
 
-// Options are what a backup needs of its node. All are required.
-type Options struct {
+// actorOptions are what a backup needs of its node. All are required.
+type actorOptions struct {
 	Hub string
 	Log *eventlog.Log
 	Dir string // for temporary files
@@ -39,8 +39,8 @@ type Options struct {
 	Await func(context.Context, *pipelines.Definition)
 }
 
-// Await gives the actors in the settings a few seconds to handle the input that is in the log.
-func Await(ctx context.Context, o Options, settings map[string][]byte) {
+// awaitActors gives the actors in the settings a few seconds to handle the input that is in the log.
+func awaitActors(ctx context.Context, o actorOptions, settings map[string][]byte) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	var waits errgroup.Group
@@ -56,9 +56,9 @@ func Await(ctx context.Context, o Options, settings map[string][]byte) {
 	_ = waits.Wait() // no wait fails
 }
 
-// Snapshot says up to which offsets a backup reads the topics of actors.
-type Snapshot struct {
-	o    Options
+// actorSnapshot says up to which offsets a backup reads the topics of actors.
+type actorSnapshot struct {
+	o    actorOptions
 	cuts []cut
 }
 
@@ -69,11 +69,11 @@ type cut struct {
 	taken time.Time
 }
 
-// Take notes where the topics of the actors in the settings end, and tells the header about those actors.
-func Take(ctx context.Context, o Options, settings map[string][]byte, h *backupfile.Header) (*Snapshot, error) {
+// snapshotActors notes where the topics of the actors in the settings end, and tells the header about those actors.
+func snapshotActors(ctx context.Context, o actorOptions, settings map[string][]byte, h *backupfile.Header) (*actorSnapshot, error) {
 	brief, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	s := &Snapshot{o: o}
+	s := &actorSnapshot{o: o}
 	for _, key := range slices.Sorted(maps.Keys(settings)) {
 		for _, st := range statesOf(key, settings[key]) {
 			if h.Announce(backupfile.KindActor); st.rereads && st.feeders > 0 {
@@ -106,7 +106,7 @@ func (c *cut) findEnds(ctx, brief context.Context, log *eventlog.Log) (err error
 }
 
 // Write passes all entries to add. Each state begins with an entry that has the number of its partitions.
-func (s *Snapshot) Write(ctx context.Context, add func(*backupfile.Entry) error) error {
+func (s *actorSnapshot) Write(ctx context.Context, add func(*backupfile.Entry) error) error {
 	for i := range s.cuts {
 		c := &s.cuts[i]
 		err := add(&backupfile.Entry{Kind: backupfile.KindActor, Key: c.id + "/", Value: []byte(strconv.Itoa(len(c.ends)))})
@@ -128,7 +128,7 @@ func (s *Snapshot) Write(ctx context.Context, add func(*backupfile.Entry) error)
 
 // read reads a partition up to its noted end. If that end has grown so old that compaction may have removed
 // a record because of a record beyond the end, read goes on to a newer end.
-func (s *Snapshot) read(ctx context.Context, c *cut, p int32, values *newest) error {
+func (s *actorSnapshot) read(ctx context.Context, c *cut, p int32, values *newest) error {
 	from, to, taken := int64(0), c.ends[p].Stable, c.taken
 	fresh := func() bool { return s.o.Now().Sub(taken) < eventlog.ActorStateLag/2 }
 	for range maxReadings {

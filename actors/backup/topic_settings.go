@@ -1,4 +1,4 @@
-package topicbackup
+package backup
 
 import (
 	"context"
@@ -16,9 +16,9 @@ import (
 // keptConfigs are the settings that a backup has, if a topic does not inherit them from its log.
 var keptConfigs = []string{eventlog.ConfigPolicy, eventlog.ConfigRetention, eventlog.ConfigRetentionBytes, eventlog.ConfigCompactionLag, "max.message.bytes"}
 
-// Take adds to a header the topics of users that the hub may write or configure, and the retention that users have given
+// takeTopicSettings adds to a header the topics of users that the hub may write or configure, and the retention that users have given
 // to the hub's own topics. given is the value of the setting "retention", and internal has the topics of features.
-func Take(ctx context.Context, log *eventlog.Log, h *backupfile.Header, given []byte, internal []string) error {
+func takeTopicSettings(ctx context.Context, log *eventlog.Log, h *backupfile.Header, given []byte, internal []string) error {
 	all, err := log.TopicNames(ctx)
 	if err != nil {
 		return err
@@ -87,8 +87,8 @@ func keepManualRetention(t *backupfile.Topic, configs eventlog.TopicConfigs, giv
 	})
 }
 
-// Restore gives a topic its settings. It creates the topic unless the restore has done so.
-func Restore(ctx context.Context, log *eventlog.Log, t *backupfile.Topic) error {
+// restoreTopic gives a topic its settings. It creates the topic unless the restore has done so.
+func restoreTopic(ctx context.Context, log *eventlog.Log, t *backupfile.Topic) error {
 	configs := eventlog.TopicConfigs{}
 	for key, value := range t.Configs {
 		configs[key] = eventlog.TopicConfig{Value: value}

@@ -1,4 +1,4 @@
-package actors
+package backup
 
 import (
 	"context"
@@ -10,14 +10,14 @@ import (
 )
 
 // backupFormerTwins writes what repairs need of the twin history to find the values at some paths.
-func (n *Node) backupFormerTwins(ctx context.Context, out *backupfile.Writer, paths [][]string) error {
+func (o *Options) backupFormerTwins(ctx context.Context, out *backupfile.Writer, paths [][]string) error {
 	if len(paths) == 0 {
 		return nil
 	}
 	paths = append(paths, []string{"tags"}) // tags rarely change, and a corrected query may read others
-	for p := range n.options.Partitions {
-		err := n.twins.FormerTwins(ctx, p, paths, func(key, value []byte) error {
-			return out.Add(&backupfile.Entry{Kind: backupfile.KindTopic, Key: n.topics.TwinHistory + "/" + string(key), Value: value})
+	for p := range o.Partitions {
+		err := o.Twins.FormerTwins(ctx, p, paths, func(key, value []byte) error {
+			return out.Add(&backupfile.Entry{Kind: backupfile.KindTopic, Key: o.Topics.TwinHistory + "/" + string(key), Value: value})
 		})
 		if err != nil {
 			return fmt.Errorf("cannot back up the twin history: %w", err)

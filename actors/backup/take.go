@@ -1,4 +1,4 @@
-package actors
+package backup
 
 import (
 	"context"
@@ -10,9 +10,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/gemello/gemello/actors/actorbackup"
+	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/partition/devices"
+	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/twinfeed"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/fanout"
 	"github.com/gemello/gemello/internal/pause"
@@ -21,30 +24,47 @@ import (
 	"github.com/gemello/gemello/persistence/recovery"
 )
 
-// BackupFile is a file of the data directory that goes into a backup.
-type BackupFile struct {
+// Options are what a backup needs of its node. All are required.
+type Options struct {
+	Hub         string
+	Partitions  int32
+	Topics      eventlog.TopicNames
+	OwnedTopics []OwnedTopic
+	Dir         string // for temporary files
+	Now         func() time.Time
+
+	Log       *eventlog.Log
+	Settings  *settings.Settings
+	Group     *host.Group
+	Devices   *registry.Registry
+	Twins     *twinfeed.Keeper
+	Pipelines *streams.Runner
+}
+
+// File is a file of the data directory that goes into a backup.
+type File struct {
 	Name  string // with /, relative to the directory
 	Value []byte
 }
 
-// Backup writes the hub's state while it runs: for each partition what the core
+// Take writes the hub's state while it runs: for each partition what the core
 // committed at one position, which is at or above the end of the device log when
-// Backup was called, so that all that was acknowledged by then is contained; and
+// Take was called, so that all that was acknowledged by then is contained; and
 // the settings of the hub and its topics, the topics that features own, the positions of
 // pipelines, former twins, and the state of actors. files go along.
 // withKey is noted in the header; the whole is sealed
 // under the hub's key.
-func (n *Node) Backup(ctx context.Context, w io.Writer, files []BackupFile, withKey bool, hubKey []byte) (backupfile.Summary, error) {
-	header, ranges, err := n.backupPoint(ctx)
+func Take(ctx context.Context, w io.Writer, o *Options, files []File, withKey bool, hubKey []byte) (backupfile.Summary, error) {
+	header, ranges, err := o.backupPoint(ctx)
 	if err != nil {
 		return backupfile.Summary{}, err
 	}
-	if err := n.settings.CatchUp(ctx); err != nil {
+	if err := o.Settings.CatchUp(ctx); err != nil {
 		return backupfile.Summary{}, err
 	}
-	ofActors := actorbackup.Options{Hub: n.options.Hub, Log: n.log, Dir: n.options.Data, Now: time.Now, Await: n.AwaitActors}
-	actorbackup.Await(ctx, ofActors, n.settings.Snapshot())
-	owned, err := n.ownedEntries(ctx)
+	ofActors := actorOptions{Hub: o.Hub, Log: o.Log, Dir: o.Dir, Now: time.Now, Await: o.Pipelines.AwaitActors}
+	awaitActors(ctx, ofActors, o.Settings.Snapshot())
+	owned, err := o.ownedEntries(ctx)
 	if err != nil {
 		return backupfile.Summary{}, err
 	}
@@ -52,11 +72,11 @@ func (n *Node) Backup(ctx context.Context, w io.Writer, files []BackupFile, with
 	for _, e := range owned {
 		header.Announce(e.Kind)
 	}
-	twinPaths := n.TwinPaths()
+	twinPaths := o.Pipelines.TwinPaths()
 	if len(twinPaths) > 0 {
 		header.Announce(backupfile.KindTopic)
 	}
-	values := n.settings.Snapshot()
+	values := o.Settings.Snapshot()
 	var hub struct {
 		ID string `json:"id"`
 	}
@@ -64,13 +84,13 @@ func (n *Node) Backup(ctx context.Context, w io.Writer, files []BackupFile, with
 		return backupfile.Summary{}, fmt.Errorf("cannot parse the stored setting %s, which is damaged or from a newer version of gemello: %w", settings.Hub, err)
 	}
 	header.HubID = hub.ID
-	if err := n.backupTopics(ctx, header); err != nil {
+	if err := o.backupTopics(ctx, header); err != nil {
 		return backupfile.Summary{}, err
 	}
-	if err := n.backupPositions(ctx, header, values); err != nil {
+	if err := o.backupPositions(ctx, header, values); err != nil {
 		return backupfile.Summary{}, err
 	}
-	states, err := actorbackup.Take(ctx, ofActors, values, header)
+	states, err := snapshotActors(ctx, ofActors, values, header)
 	if err != nil {
 		return backupfile.Summary{}, err
 	}
@@ -82,11 +102,11 @@ func (n *Node) Backup(ctx context.Context, w io.Writer, files []BackupFile, with
 		if time.Since(ranges[p].taken) > eventlog.StateCompactionLag/2 {
 			// The download is so slow that compaction could remove records of the ranges. The header keeps
 			// its positions: a restore also begins above all offsets that the clock allows.
-			if _, ranges, err = n.backupPoint(ctx); err != nil {
+			if _, ranges, err = o.backupPoint(ctx); err != nil {
 				return backupfile.Summary{}, err
 			}
 		}
-		if err := n.backupState(ctx, out, p, ranges[p]); err != nil {
+		if err := o.backupState(ctx, out, p, ranges[p]); err != nil {
 			return backupfile.Summary{}, err
 		}
 	}
@@ -105,7 +125,7 @@ func (n *Node) Backup(ctx context.Context, w io.Writer, files []BackupFile, with
 			return backupfile.Summary{}, err
 		}
 	}
-	if err := n.backupFormerTwins(ctx, out, twinPaths); err != nil {
+	if err := o.backupFormerTwins(ctx, out, twinPaths); err != nil {
 		return backupfile.Summary{}, err
 	}
 	if err := states.Write(ctx, out.Add); err != nil {
@@ -131,17 +151,17 @@ type backupRange struct {
 
 // backupPoint waits until every core has committed what is in the device log now,
 // and returns for each partition the records that hold that state.
-func (n *Node) backupPoint(ctx context.Context) (*backupfile.Header, []backupRange, error) {
+func (o *Options) backupPoint(ctx context.Context) (*backupfile.Header, []backupRange, error) {
 	ctx, cancel := context.WithTimeout(ctx, backupTimeout)
 	defer cancel()
-	input, err := n.log.Offsets(ctx, n.topics.DeviceLog)
+	input, err := o.Log.Offsets(ctx, o.Topics.DeviceLog)
 	if err != nil {
 		return nil, nil, err
 	}
-	h := &backupfile.Header{Hub: n.options.Hub, Partitions: n.options.Partitions, Created: n.now().UTC()}
+	h := &backupfile.Header{Hub: o.Hub, Partitions: o.Partitions, Created: o.Now().UTC()}
 	ranges := make([]backupRange, h.Partitions)
 	err = fanout.Each(ctx, h.Partitions, func(ctx context.Context, p int32) error {
-		c, err := n.awaitCommit(ctx, p, input[p].High)
+		c, err := o.awaitCommit(ctx, p, input[p].High)
 		if err != nil {
 			return err
 		}
@@ -152,14 +172,14 @@ func (n *Node) backupPoint(ctx context.Context) (*backupfile.Header, []backupRan
 	if err != nil {
 		return nil, nil, err
 	}
-	state, err := n.log.Offsets(ctx, n.topics.State)
+	state, err := o.Log.Offsets(ctx, o.Topics.State)
 	if err != nil {
 		return nil, nil, err
 	}
 	h.Positions, err = fanout.Collect(ctx, h.Partitions, func(ctx context.Context, p int32) (backupfile.Position, error) {
 		// What is in the topic below its stable end was committed with a
 		// checkpoint that is the newest one by now, or older.
-		c, err := n.awaitCommit(ctx, p, input[p].High)
+		c, err := o.awaitCommit(ctx, p, input[p].High)
 		if err != nil {
 			return backupfile.Position{}, err
 		}
@@ -171,9 +191,9 @@ func (n *Node) backupPoint(ctx context.Context) (*backupfile.Header, []backupRan
 
 // awaitCommit returns the newest checkpoint of a devices core once it covers the
 // input below at.
-func (n *Node) awaitCommit(ctx context.Context, p int32, at int64) (*recovery.Checkpoint, error) {
+func (o *Options) awaitCommit(ctx context.Context, p int32, at int64) (*recovery.Checkpoint, error) {
 	for {
-		rec, found, err := n.log.LastByKey(ctx, n.topics.Checkpoints, n.group.BookPartition(p), []byte(n.CoreName(p)))
+		rec, found, err := o.Log.LastByKey(ctx, o.Topics.Checkpoints, o.Group.BookPartition(p), []byte(o.Devices.CoreName(p)))
 		if err != nil {
 			return nil, err
 		}
@@ -187,7 +207,7 @@ func (n *Node) awaitCommit(ctx context.Context, p int32, at int64) (*recovery.Ch
 			return c, nil
 		}
 		if !pause.For(ctx, backupPollInterval) {
-			return nil, fmt.Errorf("cannot start the backup: partition %s is still processing earlier device changes (it is at offset %d of %d): %w", n.CoreName(p), c.Offset, at, device.ErrUnavailable)
+			return nil, fmt.Errorf("cannot start the backup: partition %s is still processing earlier device changes (it is at offset %d of %d): %w", o.Devices.CoreName(p), c.Offset, at, device.ErrUnavailable)
 		}
 	}
 }
@@ -198,10 +218,10 @@ var errCompacted = errors.New("the device state topic was compacted during the b
 // backupState writes the newest record of each key below the end: first it
 // learns which those are, one partition at a time, then it copies them. The last activity and the
 // latest values of a device go into the device's record, so a backup has no activity records.
-func (n *Node) backupState(ctx context.Context, out *backupfile.Writer, p int32, r backupRange) error {
+func (o *Options) backupState(ctx context.Context, out *backupfile.Writer, p int32, r backupRange) error {
 	var activity devices.ActivityReplay
 	newest := map[string]int64{}
-	err := n.log.ReadRange(ctx, n.topics.State, p, r.state.Start, r.state.Stable, func(rec *eventlog.Record) error {
+	err := o.Log.ReadRange(ctx, o.Topics.State, p, r.state.Start, r.state.Stable, func(rec *eventlog.Record) error {
 		key := string(rec.Key)
 		if rec.Value == nil {
 			delete(newest, key)
@@ -214,13 +234,13 @@ func (n *Node) backupState(ctx context.Context, out *backupfile.Writer, p int32,
 		err = fmt.Errorf("%w: %w", errCompacted, device.ErrUnavailable)
 	}
 	if err == nil {
-		err = n.ReplayActivity(ctx, &activity, p, r.unsaved, r.end)
+		err = o.Devices.ReplayActivity(ctx, &activity, p, r.unsaved, r.end)
 	}
 	if err != nil {
 		return fmt.Errorf("cannot back up the device state: %w", err)
 	}
 	copied := 0
-	err = n.log.ReadRange(ctx, n.topics.State, p, r.state.Start, r.state.Stable, func(rec *eventlog.Record) error {
+	err = o.Log.ReadRange(ctx, o.Topics.State, p, r.state.Start, r.state.Stable, func(rec *eventlog.Record) error {
 		if at, ok := newest[string(rec.Key)]; !ok || at != rec.Offset {
 			return nil
 		}

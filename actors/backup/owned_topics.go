@@ -1,4 +1,4 @@
-package actors
+package backup
 
 import (
 	"cmp"
@@ -42,16 +42,16 @@ func (t *OwnedTopic) keyPrefix() string {
 
 // ownedEntries returns what a backup has of the features' topics, in the order of the file. Each
 // feature limits the size of its records.
-func (n *Node) ownedEntries(ctx context.Context) (entries []backupfile.Entry, err error) {
-	for _, t := range n.options.OwnedTopics {
-		claimed := n.settings.Claimed(n.options.Hub, t.Name)
+func (o *Options) ownedEntries(ctx context.Context) (entries []backupfile.Entry, err error) {
+	for _, t := range o.OwnedTopics {
+		claimed := o.Settings.Claimed(o.Hub, t.Name)
 		if t.OwnClaim != nil {
-			claimed, _ = t.OwnClaim(n.settings.Snapshot())
+			claimed, _ = t.OwnClaim(o.Settings.Snapshot())
 		}
 		if !claimed || t.Backup == 0 {
 			continue
 		}
-		records, err := n.log.ReadSnapshot(ctx, t.Name)
+		records, err := o.Log.ReadSnapshot(ctx, t.Name)
 		if err != nil && !errors.Is(err, eventlog.ErrNoTopic) {
 			return nil, fmt.Errorf("cannot back up %s: %w", t.Owner, err)
 		}
@@ -63,7 +63,7 @@ func (n *Node) ownedEntries(ctx context.Context) (entries []backupfile.Entry, er
 	}
 	slices.SortFunc(entries, func(a, b backupfile.Entry) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Key, b.Key)) })
 	// The settings in the backup must not be older than the state that a feature has derived from them.
-	return entries, n.settings.CatchUp(ctx)
+	return entries, o.Settings.CatchUp(ctx)
 }
 
 // topicOf returns the topic and the key of an entry that ownedEntries has made.

@@ -1,4 +1,4 @@
-package actors
+package backup
 
 import (
 	"cmp"
@@ -10,7 +10,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/gemello/gemello/actors/actorbackup"
 	"github.com/gemello/gemello/actors/outages"
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/devices"
@@ -278,7 +277,7 @@ func (r *restore) writeState(ctx context.Context, s devices.StateRecord) error {
 }
 
 // sink returns a function that does the same for any topic.
-func (r *restore) sink(ctx context.Context) actorbackup.Sink {
+func (r *restore) sink(ctx context.Context) recordSink {
 	return func(topic string, p int32, key string, value []byte) error {
 		r.add(topic, p, key, value)
 		return r.commitFullBatch(ctx)

@@ -1,4 +1,4 @@
-package actors
+package backup
 
 import (
 	"context"
@@ -11,22 +11,21 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams"
-	"github.com/gemello/gemello/actors/topicbackup"
 	"github.com/gemello/gemello/persistence/backupfile"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
 // backupPositions adds the position of each pipeline to the settings of a backup. A position has the key
 // of the pipeline's course, which earlier releases leave out of a restore.
-func (n *Node) backupPositions(ctx context.Context, h *backupfile.Header, values map[string][]byte) error {
+func (o *Options) backupPositions(ctx context.Context, h *backupfile.Header, values map[string][]byte) error {
 	var defs []pipelines.Definition
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		var d pipelines.Definition
-		if strings.HasPrefix(key, settings.Pipeline) && n.settings.ParsePipeline(values[key], &d) == nil {
+		if strings.HasPrefix(key, settings.Pipeline) && o.Settings.ParsePipeline(values[key], &d) == nil {
 			defs = append(defs, d)
 		}
 	}
-	positions, warnings, err := n.BackupPositions(ctx, defs)
+	positions, warnings, err := o.Pipelines.BackupPositions(ctx, defs)
 	if err != nil {
 		return err
 	}
@@ -40,12 +39,12 @@ func (n *Node) backupPositions(ctx context.Context, h *backupfile.Header, values
 }
 
 // backupTopics adds the settings of topics to a header.
-func (n *Node) backupTopics(ctx context.Context, h *backupfile.Header) error {
+func (o *Options) backupTopics(ctx context.Context, h *backupfile.Header) error {
 	var internal []string
-	for _, t := range n.options.OwnedTopics {
+	for _, t := range o.OwnedTopics {
 		internal = append(internal, t.Name)
 	}
-	if err := topicbackup.Take(ctx, n.log, h, n.settings.Get(settings.Retention), internal); err != nil {
+	if err := takeTopicSettings(ctx, o.Log, h, o.Settings.Get(settings.Retention), internal); err != nil {
 		return fmt.Errorf("cannot back up the settings of topics: %w", err)
 	}
 	return nil
@@ -138,7 +137,7 @@ func (r *restore) restoreTopics(ctx context.Context, before []string) error {
 		if slices.Contains(before, t.Name) {
 			continue
 		}
-		switch err := topicbackup.Restore(ctx, r.o.Log, t); {
+		switch err := restoreTopic(ctx, r.o.Log, t); {
 		case eventlog.Refused(err):
 			r.o.Plan.Warnings = append(r.o.Plan.Warnings, fmt.Sprintf("%v; give topic %s %d partitions and the settings %v yourself", err, t.Name, t.Partitions, t.Configs))
 		case err != nil:

@@ -1,4 +1,4 @@
-package actors
+package backup
 
 import (
 	"context"
@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gemello/gemello/actors/actorbackup"
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
@@ -47,7 +46,7 @@ type RestorePlan struct {
 	positions   map[string]*streams.BackupPosition
 	positioned  []pipelines.Definition // of the pipelines that have a position
 	verified    *backupfile.Reader
-	actors      *actorbackup.Plan
+	actors      *actorPlan
 	owned       []OwnedTopic
 	filled      []*OwnedTopic        // those of owned whose records the backup has
 	formerTwins bool                 // the backup has records for the twin history
@@ -61,7 +60,7 @@ func PlanRestore(ctx context.Context, o RestorePlanOptions) (*RestorePlan, error
 		return nil, fmt.Errorf("%w: the backup contains no hub settings", backupfile.ErrCorrupt)
 	}
 	p := &RestorePlan{Partitions: o.Partitions, Work: devices.RestoredWork{Hold: o.Hold, Now: o.Now}, verified: o.Verified, owned: o.OwnedTopics}
-	p.actors = actorbackup.NewPlan(&o.Verified.Header, o.Partitions)
+	p.actors = newActorPlan(&o.Verified.Header, o.Partitions)
 	p.positions = map[string]*streams.BackupPosition{}
 	if o.Verified.Header.TopicSettings == nil {
 		p.Warnings = append(p.Warnings, `the backup has no topic settings, so topics that are created again get the default retention; check them with "gemello topic list"`)
