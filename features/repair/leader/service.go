@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sql/past/recompute"
 	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/windows"
 )
 
 // Options connect a [Service] to its node. Only AskLeader and Registerer may be nil.
@@ -23,7 +24,7 @@ type Options struct {
 	Log       *eventlog.Log
 	Hub       string
 	Settings  *settings.Settings
-	Pipelines *streams.Runner
+	Pipelines Pipelines
 	Past      pastsql.Repairs
 	// Compile compiles a stored definition, for use until ctx ends.
 	Compile func(context.Context, pipeline.Definition) (*recompute.Pipeline, error)
@@ -36,6 +37,15 @@ type Options struct {
 	Trouble    func() error
 	Logger     *slog.Logger
 	Registerer prometheus.Registerer
+}
+
+// Pipelines is what the repairs need of the running pipelines. [streams.Runner] describes the methods.
+type Pipelines interface {
+	UsesRepairs() bool
+	EnsureRepairsTopic(ctx context.Context) error
+	Repairables() ([]streams.Repairable, error)
+	Closed(ctx context.Context, name string) (streams.Closure, error)
+	AwaitClosed(ctx context.Context, name string, ends ...windows.Tick) error
 }
 
 // Service is one node's access to the repairs. It is safe for concurrent use.
