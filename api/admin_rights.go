@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/internal/spelling"
 	"github.com/gemello/gemello/internal/users"
 )
 
@@ -167,7 +168,7 @@ func WithoutHints(u users.User, err error) error {
 	if err == nil || u.May(users.ReadHub) {
 		return err
 	}
-	if text, _, ok := strings.Cut(err.Error(), "; did you mean "); ok {
+	if text, ok := spelling.CutSuggestion(err.Error()); ok {
 		return rewordedError{err, text}
 	}
 	return err

@@ -61,11 +61,16 @@ func appendReported(list []RefusedSignIn, report []reportedRefusal) []RefusedSig
 		if r.Mark != nil {
 			r.NamesOther = *r.Mark
 		} else {
-			r.NamesOther = strings.Contains(r.Reason, "gateway")
+			r.NamesOther = decodeUnmarkedReason(r.Reason)
 		}
 		list = append(list, r.RefusedSignIn)
 	}
 	return list
+}
+
+// decodeUnmarkedReason reports whether a reason from a release that sends no mark can name another device.
+func decodeUnmarkedReason(reason string) (namesOther bool) {
+	return strings.Contains(reason, "gateway")
 }
 
 // maxRefusals is how many refused sign-ins are remembered, and so returned.

@@ -67,11 +67,17 @@ func (h healthAdapter) cores(report *clusterwatch.Report) []api.Component {
 	for _, s := range h.n.node.Statuses() {
 		switch {
 		case report.NoLog():
-			s.State, s.Cause = "waiting", clusterwatch.NoLogCause
+			s.State = "waiting"
+			s.Cause = "" // the missing log outweighs the core's own cause
 		case s.State == "running" && s.Kind == host.KindDevices && !answering[s.Partition]:
 			s.State = "catching up"
 		}
-		list = append(list, coreComponent(&s, others, report.HadOthers))
+
+		c := coreComponent(&s, others, report.HadOthers)
+		if report.NoLog() {
+			c.Cause += ": " + clusterwatch.NoLogCause
+		}
+		list = append(list, c)
 	}
 	return list
 }
@@ -94,9 +100,7 @@ func coreComponent(s *host.Status, others, hadOthers bool) api.Component {
 		}
 	default:
 		c.State, c.Cause = api.Unavailable, s.State
-		if s.Cause == clusterwatch.NoLogCause {
-			c.Cause += ": " + clusterwatch.NoLogCause
-		} else if s.Cause != "" {
+		if s.Cause != "" {
 			c.Cause, c.Detail = s.State+seeStatus, s.State+": "+s.Cause
 		}
 		c.Impact = fmt.Sprintf("partition %d of %s is not being processed", s.Partition, s.Source)

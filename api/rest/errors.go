@@ -48,7 +48,7 @@ func PlaceOf(err error) Place {
 	}
 	var q *query.Error
 	if errors.As(err, &q) {
-		return Place{q.Line, q.Column, q.Expected()}
+		return Place{q.Line, q.Column, q.Expected}
 	}
 	return Place{}
 }

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/gemello/gemello/api/rest"
@@ -72,7 +71,7 @@ func (h handlers) reply(ctx context.Context, c *rest.Call, status int) error {
 	}
 	if !c.User.May(users.ReadHub) { // The user must not learn of pipelines, routes, sinks or other users.
 		d.Writers = slices.DeleteFunc(d.Writers, func(w string) bool { return w != "hub" && w != "alarms" })
-		d.Notes = slices.DeleteFunc(d.Notes, func(note string) bool { return strings.HasPrefix(note, PipelineNote) })
+		d.hidePipelineNotes()
 		d.Readers = slices.DeleteFunc(d.Readers, func(r Reader) bool {
 			return r.Kind != GroupReader || !h.topics.OwnsGroup(c.User.Name, r.Name)
 		})

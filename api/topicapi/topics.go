@@ -2,6 +2,8 @@ package topicapi
 
 import (
 	"context"
+	"fmt"
+	"slices"
 	"time"
 
 	"github.com/gemello/gemello/device"
@@ -71,6 +73,22 @@ type Detail struct {
 
 	Settings Change             `json:"-"`
 	Resource *resource.Resource `json:"-"`
+
+	pipelineNotes []int // the indexes of the notes that name a pipeline, in ascending order
+}
+
+// NotePipeline adds a warning about a pipeline to the notes. Only users who may see pipelines get that note.
+func (d *Detail) NotePipeline(name, warning string) {
+	d.pipelineNotes = append(d.pipelineNotes, len(d.Notes))
+	d.Notes = append(d.Notes, fmt.Sprintf("Warning for the pipeline %q: %s.", name, warning))
+}
+
+// hidePipelineNotes removes the notes of [Detail.NotePipeline].
+func (d *Detail) hidePipelineNotes() {
+	for _, i := range slices.Backward(d.pipelineNotes) {
+		d.Notes = slices.Delete(d.Notes, i, i+1)
+	}
+	d.pipelineNotes = nil
 }
 
 // Retention says how long a topic keeps its records.
@@ -87,9 +105,6 @@ type Column struct {
 	// Source is "query" if the hub knows the type without reading a record, and otherwise "records".
 	Source string `json:"source"`
 }
-
-// PipelineNote begins each note that names a pipeline.
-const PipelineNote = "Warning for the pipeline"
 
 // The kinds of readers.
 const (

@@ -12,8 +12,8 @@ import (
 
 	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/api/resourceapi"
+	"github.com/gemello/gemello/cmd/hubtext"
 	"github.com/gemello/gemello/device/resource"
-	"github.com/gemello/gemello/sql/pipeline"
 )
 
 var errOldHub = errors.New("the hub's version does not support folders; upgrade all nodes of the hub")
@@ -222,7 +222,8 @@ func (p *Plan) Apply(ctx context.Context, done func(*Step)) error {
 
 // outdates reports whether a writer's warning is about a reader that the step changes. The step repeats a warning that still holds.
 func (s *Step) outdates(warning string) bool {
-	return s.Kind == resource.Pipeline && s.Result != resource.Unchanged && strings.Contains(warning, ": "+pipeline.ForReader(s.Name))
+	changesPipeline := s.Kind == resource.Pipeline && s.Result != resource.Unchanged
+	return changesPipeline && hubtext.IsForReader(warning, s.Name)
 }
 
 // adopts reports whether an unchanged resource needs a call, which makes the folder its origin.

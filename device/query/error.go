@@ -14,20 +14,13 @@ type Error struct {
 	Line    int // from 1
 	Column  int // from 1, in characters
 	Message string
+	// Expected says what would be right at that place. It is empty if the parser cannot say.
+	Expected string
 }
 
 // Error gives the place and what would be right there.
 func (e *Error) Error() string {
 	return fmt.Sprintf("query: line %d, column %d: %s", e.Line, e.Column, e.Message)
-}
-
-// Expected says what may stand there, where the message tells it; else it is empty.
-func (e *Error) Expected() string {
-	const before = "; expected "
-	if i := strings.LastIndex(e.Message, before); i >= 0 {
-		return e.Message[i+len(before):]
-	}
-	return ""
 }
 
 // Unwrap makes an invalid query an invalid argument.

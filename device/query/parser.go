@@ -98,6 +98,13 @@ func (p *parser) failAt(at int, format string, args ...any) error {
 	return errorAt(p.lexer.in, at, "%s", fmt.Sprintf(format, args...))
 }
 
+// unexpected returns the error for a token that stands where something else belongs.
+func (p *parser) unexpected(found *token, expected string) error {
+	err := errorAt(p.lexer.in, p.tok.at, "found %s; expected %s", found, expected)
+	err.Expected = expected
+	return err
+}
+
 // accept takes a symbol or keyword if it is next.
 func (p *parser) accept(word string) (bool, error) {
 	if !p.tok.is(word) {
@@ -108,7 +115,7 @@ func (p *parser) accept(word string) (bool, error) {
 
 func (p *parser) expect(word string) error {
 	if !p.tok.is(word) {
-		return p.fail("found %s; expected %s", &p.tok, word)
+		return p.unexpected(&p.tok, word)
 	}
 	return p.advance()
 }
@@ -220,7 +227,7 @@ func (p *parser) items(q *Query) error {
 func (p *parser) item() (item Item, err error) {
 	start := p.tok
 	if p.tok.kind != tokenName && p.tok.kind != tokenQuoted || p.tok.is("FROM") {
-		return item, p.fail("found %s; expected a column: a path, COUNT(), AVG, SUM, MIN or MAX", &p.tok)
+		return item, p.unexpected(&p.tok, "a column: a path, COUNT(), AVG, SUM, MIN or MAX")
 	}
 	if err := p.advance(); err != nil {
 		return item, err
@@ -254,7 +261,7 @@ func (p *parser) item() (item Item, err error) {
 		return item, err
 	}
 	if p.tok.kind != tokenName && p.tok.kind != tokenQuoted || p.tok.text == "" {
-		return item, p.fail("found %s; expected a name after AS", &p.tok)
+		return item, p.unexpected(&p.tok, "a name after AS")
 	}
 	item.Alias = p.tok.text
 	return item, p.advance()
@@ -266,7 +273,7 @@ func (p *parser) from(q *Query) error {
 		return err
 	}
 	if !p.tok.is("devices") || p.tok.kind != tokenName {
-		return p.fail("found %s; expected devices, devices.modules or devices.jobs", &p.tok)
+		return p.unexpected(&p.tok, "devices, devices.modules or devices.jobs")
 	}
 	if err := p.advance(); err != nil {
 		return err
@@ -280,7 +287,7 @@ func (p *parser) from(q *Query) error {
 		case p.tok.is("jobs"):
 			q.From = Jobs
 		default:
-			return p.fail("found %s; expected modules or jobs", &p.tok)
+			return p.unexpected(&p.tok, "modules or jobs")
 		}
 		if err := p.advance(); err != nil {
 			return err

@@ -238,7 +238,7 @@ func (p *parser) primary() (Expr, error) {
 		}
 		return p.pathFrom(t)
 	}
-	return nil, p.fail("found %s; expected a path, a constant, a function or an opening parenthesis", &t)
+	return nil, p.unexpected(&t, "a path, a constant, a function or an opening parenthesis")
 }
 
 func (p *parser) call(name token) (Expr, error) {
@@ -274,7 +274,7 @@ func (p *parser) call(name token) (Expr, error) {
 func (p *parser) path() (*Path, error) {
 	t := p.tok
 	if t.kind != tokenName && t.kind != tokenQuoted {
-		return nil, p.fail("found %s; expected a path to a property, such as tags.site", &t)
+		return nil, p.unexpected(&t, "a path to a property, such as tags.site")
 	}
 	if err := p.advance(); err != nil {
 		return nil, err
@@ -300,7 +300,7 @@ func (p *parser) pathFrom(first token) (*Path, error) {
 				return nil, err
 			}
 			if p.tok.kind != tokenName && p.tok.kind != tokenQuoted {
-				return nil, p.fail("found %s; expected a name after the dot", &p.tok)
+				return nil, p.unexpected(&p.tok, "a name after the dot")
 			}
 			p.hyphenated(document)
 			out.Steps = append(out.Steps, Step{Name: p.tok.text})
@@ -316,7 +316,7 @@ func (p *parser) pathFrom(first token) (*Path, error) {
 			step := Step{Name: p.tok.text} // tags['a b']
 			if p.tok.kind != tokenString {
 				if p.tok.kind != tokenNumber || p.tok.num != float64(int32(p.tok.num)) {
-					return nil, p.fail("found %s; expected an index into the array, such as 0", &p.tok)
+					return nil, p.unexpected(&p.tok, "an index into the array, such as 0")
 				}
 				step = Step{Index: int(p.tok.num), IsIndex: true}
 			}

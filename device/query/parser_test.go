@@ -136,8 +136,8 @@ func TestErrorsSayWhereAndWhatWouldBeRight(t *testing.T) {
 		if e.Line != c.line || e.Column != c.column || !strings.Contains(e.Message, c.part) {
 			t.Errorf("%.60s: %v, want line %d, column %d: …%s…", c.in, e, c.line, c.column, c.part)
 		}
-		if _, want, _ := strings.Cut(e.Message, "; expected "); e.Expected() != want {
-			t.Errorf("%.60s: expected %q, want %q", c.in, e.Expected(), want)
+		if _, want, _ := strings.Cut(e.Message, "; expected "); e.Expected != want {
+			t.Errorf("%.60s: expected %q, want %q", c.in, e.Expected, want)
 		}
 	}
 }

@@ -125,7 +125,7 @@ func (p Pipelines) NoteRetention(ctx context.Context, d *topicapi.Detail) error 
 			return err
 		}
 		if s := shortfallOf(d.Topic, kept, r.Repair, r.Plan.Reach()); s.text != "" {
-			d.Notes = append(d.Notes, fmt.Sprintf("%s %q: %s.", topicapi.PipelineNote, r.Name, s.text))
+			d.NotePipeline(r.Name, s.text)
 		}
 	}
 	return nil

@@ -114,7 +114,7 @@ func (t Reader) meant(ctx context.Context, topic string) string {
 	deviceLog := eventlog.NamesOf(t.Hub).DeviceLog
 	names = slices.DeleteFunc(names, func(name string) bool { return name == deviceLog || t.Log.Closed(t.Hub, name) })
 	if own := eventlog.HubTopic(t.Hub, topic); slices.Contains(names, own) {
-		return "; did you mean " + own + "?"
+		return spelling.Suggest(own)
 	}
 	return spelling.DidYouMean(topic, names)
 }

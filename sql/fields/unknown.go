@@ -55,12 +55,14 @@ func warn(ref *sql.FieldReference, s *Sample) pipeline.Warning {
 	case 1:
 		w.Message = fmt.Sprintf("the only recent record of %s has no field %.200s, so its value is NULL", f.Source, w.Field)
 	}
+
 	// mark underlines the names f.Path[from:to], if the text has them.
 	mark := func(from, to int, suggestion string) {
 		if at, length, ok := ref.Span(f.Path, from, to); ok {
 			w.Line, w.Column, w.Length, w.Suggestion = at.Line, at.Column, length, suggestion
 		}
 	}
+
 	found, others := s.find(f.Path)
 	if found == 0 {
 		others = append(others, builtinNames(f.FromDevices)...)
@@ -69,15 +71,20 @@ func warn(ref *sql.FieldReference, s *Sample) pipeline.Warning {
 	if twin {
 		w.Message += "; this path reads the payload, not the device twin"
 	}
-	near, elsewhere := nearest(f.Path[found], others), s.pathEndingIn(f.Path[len(f.Path)-1])
+
+	endsWithQuestion := false
+	near := nearest(f.Path[found], others)
+	elsewhere := s.pathEndingIn(f.Path[len(f.Path)-1])
 	switch {
 	case f.FromDevices && strings.EqualFold(w.Field, "topic"):
 		w.Message += "; the MQTT topic is GetMetadataPropertyValue(devices, '[User].[topic]')"
 	case near != "" && !twin:
-		w.Message += "; did you mean " + syntax.PathText(slices.Concat(f.Path[:found], []string{near}, f.Path[found+1:])) + "?"
+		w.Message += spelling.Suggest(syntax.PathText(slices.Concat(f.Path[:found], []string{near}, f.Path[found+1:])))
+		endsWithQuestion = true
 		mark(found, found+1, syntax.PathText([]string{near}))
 	case elsewhere != "":
-		w.Message += "; did you mean " + elsewhere + "?"
+		w.Message += spelling.Suggest(elsewhere)
+		endsWithQuestion = true
 		mark(0, len(f.Path), elsewhere)
 	case twin:
 		w.Message += ": in a query over devices, write " + twinColumn(f.Path) + " (see docs/reference/sql-twins.md)"
@@ -86,9 +93,10 @@ func warn(ref *sql.FieldReference, s *Sample) pipeline.Warning {
 		mark(len(f.Path)-1, len(f.Path), "")
 		mark(found, len(f.Path), "")
 	}
+
 	if name := senderMetadata(f); name != "" {
 		separator := "; if"
-		if strings.HasSuffix(w.Message, "?") {
+		if endsWithQuestion {
 			separator = " If"
 		}
 		w.Message += fmt.Sprintf("%s a route writes to the topic, use GetMetadataPropertyValue(%s, 'IoTHub.%s')", separator, syntax.PathText([]string{f.Source}), name)

@@ -17,6 +17,7 @@ import (
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/api/topicapi"
 	"github.com/gemello/gemello/cmd/folder"
+	"github.com/gemello/gemello/cmd/hubtext"
 	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/topicadmin"
@@ -111,7 +112,7 @@ func compilePipeline(f *folder.File, d *pipeline.Definition) ([]*sql.Query, erro
 
 func putPipeline(ctx context.Context, call *folder.Call, d *pipeline.Definition) error {
 	query := url.Values{}
-	if call.Planned != nil && slices.ContainsFunc(call.Planned.Losses, func(loss string) bool { return strings.HasPrefix(loss, pipelinefile.NeedsRestart) }) {
+	if call.Planned != nil && slices.ContainsFunc(call.Planned.Losses, hubtext.NeedsRestart) {
 		query.Set("restart", "true")
 	}
 	var applied pipelineapi.Pipeline

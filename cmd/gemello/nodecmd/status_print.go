@@ -19,12 +19,12 @@ import (
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/cmd/gemello/alarmcmd"
 	"github.com/gemello/gemello/cmd/gemello/cli"
+	"github.com/gemello/gemello/cmd/hubtext"
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/features/alarms/alarmapi"
 	"github.com/gemello/gemello/features/delivery/sinkapi"
 	"github.com/gemello/gemello/features/history/statusapi"
 	"github.com/gemello/gemello/hub/config"
-	"github.com/gemello/gemello/windows/remark"
 )
 
 func NewStatusCmd(a *cli.App) *cobra.Command {
@@ -229,17 +229,11 @@ func (s *nodeSummary) printPipelines(b *strings.Builder) {
 	for i := range s.Pipelines {
 		if p := &s.Pipelines[i]; p.Cause != "" {
 			fmt.Fprintf(b, "  %s is %s: %s\n", p.Name, p.State, config.OneLine(p.Cause))
-		} else if at := slices.IndexFunc(p.Remarks, isAboutRecords); at >= 0 {
+		} else if at := slices.IndexFunc(p.Remarks, hubtext.IsAboutRecords); at >= 0 {
 			fmt.Fprintf(b, "  %s: %s\n", p.Name, config.OneLine(p.Remarks[at]))
 		}
 	}
 	s.printOlderRules(b)
-}
-
-// isAboutRecords reports whether a remark warns about a pipeline's records. Nodes of earlier releases
-// count only the last minutes.
-func isAboutRecords(text string) bool {
-	return strings.HasPrefix(text, remark.ThisWeek) || strings.HasPrefix(text, remark.Lately)
 }
 
 // printProblems prints the components that are not available. Without the log every core waits

@@ -41,9 +41,15 @@ func (r *reader) erases(row *history.Row) bool {
 
 // noteRetyped warns once in a job, because a decoder can make plausible numbers of another model's bytes.
 func (a *attempt) noteRetyped() {
-	const advice = "if that type was right for the older messages, reread them with that type, and use --from for this type"
-	if !slices.ContainsFunc(a.Notes, func(note string) bool { return strings.HasSuffix(note, advice) }) {
-		since := time.UnixMilli(a.from.Selected).UTC().Format(time.RFC3339)
-		a.Notes = append(a.Notes, fmt.Sprintf("devices such as %s may have had another type before %s; %s", a.from.ref, since, advice))
+	if slices.ContainsFunc(a.Notes, isStoredRetypedNote) {
+		return
 	}
+
+	since := time.UnixMilli(a.from.Selected).UTC().Format(time.RFC3339)
+	a.Notes = append(a.Notes, fmt.Sprintf("devices such as %s may have had another type before %s; %s", a.from.ref, since, retypedAdvice))
 }
+
+const retypedAdvice = "if that type was right for the older messages, reread them with that type, and use --from for this type"
+
+// isStoredRetypedNote recognizes the note of noteRetyped. A job stores its notes only as text, and any node can resume it.
+func isStoredRetypedNote(note string) bool { return strings.HasSuffix(note, retypedAdvice) }

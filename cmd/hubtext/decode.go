@@ -1,0 +1,22 @@
+package hubtext
+
+import (
+	"fmt"
+	"strings"
+)
+
+// IsForReader reports whether a warning of a pipeline, after the pipeline's title, is about a certain reader of its rows.
+func IsForReader(warning, reader string) bool {
+	return strings.Contains(warning, fmt.Sprintf(": for the reader %q: ", reader))
+}
+
+// NeedsRestart reports whether a loss in the dry run of an edit says that only a restart can make the edit.
+func NeedsRestart(loss string) bool {
+	return strings.HasPrefix(loss, "the pipeline must restart: ")
+}
+
+// IsAboutRecords reports whether a remark warns about a pipeline's records. Nodes of earlier releases
+// count only the last minutes.
+func IsAboutRecords(remark string) bool {
+	return strings.HasPrefix(remark, "in the last 7 days, ") || strings.HasPrefix(remark, "in the last 10 minutes, ")
+}
