@@ -7,7 +7,6 @@ import (
 
 	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -23,7 +22,7 @@ func TestBackfillLeavesOutOnlyTheWindowsWithImports(t *testing.T) {
 	}
 	d := counts("p", "other", 10)
 	d.Query += " " + counts("q", "devices", 10).Query
-	h.store(streams.How{From: base, Imported: []sql.Times{{First: at(-900), Last: at(-800)}, {First: at(25), Last: at(31)}}}, d)
+	h.store(streams.How{From: base, Imported: []windows.Span{windows.Between(at(-900), at(-800)), windows.Between(at(25), at(31))}}, d)
 
 	run := h.node.SharedSettings().Course("p").Current
 	var skipped []string

@@ -133,15 +133,9 @@ type Run struct {
 	// the earlier hub has written the rows.
 	Written []windows.Tick `json:"written,omitempty"`
 	// Partial has the rows for which a restore or an edit has lost input, by the index of their query.
-	Partial map[int]RowSpan `json:"partial,omitempty"`
+	Partial map[int]windows.Span `json:"partial,omitempty"`
 	// SkipsPartial says that Partial has the rows for which a backfill lacks input, and that they are not written.
 	SkipsPartial bool `json:"skipsPartial,omitempty"`
-}
-
-// RowSpan is the rows whose times are in (After, Until].
-type RowSpan struct {
-	After windows.Tick `json:"after"`
-	Until windows.Tick `json:"until"`
 }
 
 // Of returns a definition as the run compiles it.

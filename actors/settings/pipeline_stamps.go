@@ -29,7 +29,7 @@ type Stamps struct {
 	// RowsAfter is a time before all rows since the pipeline last started, or nil if that is not known.
 	RowsAfter *windows.Tick `json:"rowsAfter,omitempty"`
 	// Written has the ends of the windows that were written before the last change, by topic.
-	Written map[string]rowid.Span `json:"written,omitempty"`
+	Written map[string]windows.Span `json:"written,omitempty"`
 	// Read is the latest event time of the input before the last change.
 	Read *windows.Tick `json:"read,omitempty"`
 	// Holes has the rows that restores have kept other pipelines from writing to this pipeline's sources.
@@ -38,7 +38,7 @@ type Stamps struct {
 
 // Hole is a span of rows that a topic may lack since a restore.
 type Hole struct {
-	RowSpan
+	windows.Span
 	Topic    string    `json:"topic"`
 	Restored time.Time `json:"restored"`
 }

@@ -34,7 +34,7 @@ func (rn *Runner) planBackfill(ctx context.Context, d *pipelines.Definition, how
 		needed = oldestNeeded(t.plans[0], *course.From-1)
 		began = needed
 	}
-	missing := map[string][]sql.Times{}
+	missing := map[string][]windows.Span{}
 	if len(how.Imported) > 0 && rn.obstacleToRepair(d) == nil { // no row of any other pipeline counts imports
 		missing[rn.topics.DeviceLog] = slices.Clone(how.Imported)
 	}
@@ -67,7 +67,7 @@ func (rn *Runner) planBackfill(ctx context.Context, d *pipelines.Definition, how
 			began, lost = max(began, since), max(lost, skipped)
 		}
 		if lost > windows.MinTick {
-			missing[topic] = append(missing[topic], sql.Times{First: windows.MinTick, Last: lost})
+			missing[topic] = append(missing[topic], windows.Between(windows.MinTick, lost))
 		}
 		retained, err := rn.retainedSince(ctx, topic, offsets, there)
 		if err != nil {

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
-	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
@@ -92,18 +91,17 @@ func (rn *Runner) newestMessage(ctx context.Context, from, to []int64, there map
 // cutRows returns the rows from a time on that need records which the log lacks, by the index of their
 // query. missing has the times of those records by topic. Nobody knows whether a session, a join or an
 // actor would have used such a record, so their rows are not included.
-func (rn *Runner) cutRows(queries []*sql.Query, missing map[string][]sql.Times, from windows.Tick) map[int]settings.RowSpan {
-	cut := map[int]settings.RowSpan{}
+func (rn *Runner) cutRows(queries []*sql.Query, missing map[string][]windows.Span, from windows.Tick) map[int]windows.Span {
+	cut := map[int]windows.Span{}
 	for i, q := range queries {
 		if _, slides := q.Operator.(sql.Sliding); !slides && rowWindow(q) == nil {
 			continue
 		}
-		rows := settings.RowSpan{After: windows.MaxTick, Until: windows.MinTick}
+
 		for _, leaf := range sql.Leaves(q.Parts()) {
 			for _, times := range missing[rn.sourceTopic(leaf)] {
-				if until := switchAfterLoss(q.Parts(), q.Parts(), times.Last, times.Last); until >= from {
-					rows = settings.RowSpan{After: min(rows.After, times.First-1), Until: max(rows.Until, until)}
-					cut[i] = rows
+				if until := switchAfterLoss(q.Parts(), q.Parts(), times.Last(), times.Last()); until >= from {
+					cut[i] = cut[i].Join(windows.Between(times.First(), until))
 				}
 			}
 		}
@@ -128,7 +126,7 @@ func (rn *Runner) shortLogWarning(d *pipelines.Definition, how How) string {
 	}
 	var text string
 	switch {
-	case rn.reads(d, rn.topics.DeviceLog) && slices.ContainsFunc(how.Imported, func(times sql.Times) bool { return times.Last >= needed }):
+	case rn.reads(d, rn.topics.DeviceLog) && slices.ContainsFunc(how.Imported, func(times windows.Span) bool { return times.Last() >= needed }):
 		text = "--from reads only the log, which lacks the imported readings"
 	case course.Current.SkipsPartial, course.Began != nil && *course.Began > needed:
 		text = "--from reads only the log, which does not reach back far enough"

@@ -37,7 +37,7 @@ func (rn *Runner) correctedSource(ctx context.Context, d *pipelines.Definition) 
 func (rn *Runner) rewrites(o *output) bool {
 	stamps := settings.ParseStamps(rn.Settings.Get(settings.PipelineStamps + o.def.Name))
 	run := stamps.Of(o.run.Number)
-	return o.index < len(run) && run[o.index].Rewrites.After < run[o.index].Rewrites.Until
+	return o.index < len(run) && !run[o.index].Rewrites.IsEmpty()
 }
 
 // findCorrection reports whether a topic has a row from the offsets on that can replace another row. It

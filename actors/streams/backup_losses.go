@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
-	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/internal/fanout"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
@@ -52,7 +51,7 @@ func (s *positionSurvey) describeQuery(ctx context.Context, r *runAt, query int)
 		described.State = append(described.State, "the input that it had not read at the backup")
 	}
 	if len(described.State) > 0 && newest > windows.MinTick {
-		described.Open = &settings.RowSpan{After: windows.Unset, Until: switchAfterLoss(q.Parts(), q.Parts(), newest, newest)}
+		described.Open = new(windows.UpTo(switchAfterLoss(q.Parts(), q.Parts(), newest, newest)))
 		if _, times := s.written(r, query); len(times) > 0 {
 			described.Open.After = slices.Min(times)
 		}

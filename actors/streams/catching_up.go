@@ -209,7 +209,7 @@ func (rn *Runner) explainCourse(ctx context.Context, w *pipelines.Why, s *Status
 	switch began := rn.Began(ctx, &s.Definition); {
 	case course.From != nil && w.End < *course.From:
 		w.Text += fmt.Sprintf("The window has no row, because the pipeline was started with the rows from %s on.\n", *course.From)
-	case course.Current.SkipsPartial && w.End > skipped.After && w.End <= skipped.Until:
+	case course.Current.SkipsPartial && skipped.Has(w.End):
 		w.Partial = true
 		w.Text += "The pipeline leaves this window out, because it was started in the past, and the log has only partial input for the window. " +
 			"To compute the row from the history, run \"gemello pipeline repair\".\n"

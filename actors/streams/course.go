@@ -11,7 +11,6 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -28,7 +27,7 @@ type How struct {
 	// NewRules gives a pipeline the newest SQL rules even if its query is unchanged.
 	NewRules bool
 	// Imported has the times of the imported readings of devices, which a start in the past cannot read.
-	Imported []sql.Times
+	Imported []windows.Span
 
 	// lenient makes an edit a restart if it is not possible otherwise.
 	lenient bool

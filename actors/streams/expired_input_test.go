@@ -72,7 +72,7 @@ func TestAWaitingEditAdvisesWhatItsUserCanDo(t *testing.T) {
 
 func TestALongerWindowInheritsTheMarksOfAShorterWindow(t *testing.T) {
 	const day = 20000 * windows.Day
-	hourly := settings.Run{Partial: map[int]settings.RowSpan{0: {After: day, Until: day + windows.Hour}}}
+	hourly := settings.Run{Partial: map[int]windows.Span{0: {After: day, Until: day + windows.Hour}}}
 	daily := countsBy(t, "GROUP BY TumblingWindow(day, 1)")
 	for _, at := range []windows.Tick{day, day + 2*windows.Hour} {
 		if got := inheritPartial(&hourly, daily, at, at+windows.Minute)[0].Until; got != day+windows.Day {

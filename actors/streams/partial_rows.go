@@ -12,13 +12,13 @@ import (
 
 // partialRows returns [settings.Run.Partial] for queries that lack some records. No such record is later
 // than newest, unless newest is Unset, and no row after until needs such a record.
-func partialRows(queries []*sql.Query, newest, until windows.Tick) map[int]settings.RowSpan {
-	partial := map[int]settings.RowSpan{}
+func partialRows(queries []*sql.Query, newest, until windows.Tick) map[int]windows.Span {
+	partial := map[int]windows.Span{}
 	for i, q := range queries {
 		if !q.KeepsState() {
 			continue
 		}
-		span := settings.RowSpan{After: windows.Unset, Until: until}
+		span := windows.UpTo(until)
 		if newest > windows.MinTick {
 			span.Until = min(until, switchAfterLoss(q.Parts(), q.Parts(), newest, newest))
 		}
@@ -29,7 +29,7 @@ func partialRows(queries []*sql.Query, newest, until windows.Tick) map[int]setti
 
 // inheritPartial returns the partial rows of the queries that take over from a run at a time. An edit
 // recomputes its windows from the log, which does not show what a restore has left behind.
-func inheritPartial(old *settings.Run, queries []*sql.Query, at, newest windows.Tick) map[int]settings.RowSpan {
+func inheritPartial(old *settings.Run, queries []*sql.Query, at, newest windows.Tick) map[int]windows.Span {
 	until := windows.Unset
 	for _, span := range old.Partial {
 		until = max(until, span.Until)
@@ -81,17 +81,17 @@ func (at *BackupPosition) keepMarks(r *runAt, query int, ids []string) {
 	for _, partitions := range r.entries {
 		for _, entry := range slices.Concat(partitions...) {
 			if entry.Loss.At != 0 && slices.Contains(ids, entry.ID) {
-				at.markRows(query, settings.RowSpan{After: windows.Unset, Until: windows.Tick(entry.Loss.Until)})
+				at.markRows(query, windows.UpTo(windows.Tick(entry.Loss.Until)))
 			}
 		}
 	}
 }
 
 // markRows adds to the rows of a query that the restored pipeline marks.
-func (at *BackupPosition) markRows(query int, span settings.RowSpan) {
+func (at *BackupPosition) markRows(query int, span windows.Span) {
 	run := &at.Course.Current
 	if run.Partial == nil {
-		run.Partial = map[int]settings.RowSpan{}
+		run.Partial = map[int]windows.Span{}
 	}
 	if earlier, ok := run.Partial[query]; ok {
 		span.Until = max(span.Until, earlier.Until)
@@ -104,7 +104,7 @@ func (at *BackupPosition) markRows(query int, span settings.RowSpan) {
 func MarkReaders(defs []pipelines.Definition, positions map[string]*BackupPosition, now time.Time) {
 	type lostRows struct {
 		writer, topic string
-		after, until  windows.Tick
+		rows          windows.Span
 	}
 	var losses []lostRows
 	plans := map[string][]*sql.Query{}
@@ -114,7 +114,9 @@ func MarkReaders(defs []pipelines.Definition, positions map[string]*BackupPositi
 		plans[d.Name] = queries[:min(len(queries), len(at.Queries))]
 		for i, q := range plans[d.Name] {
 			if open := at.Queries[i].Open; open != nil && at.Course.Current.Partial[i].Until >= open.Until {
-				losses = append(losses, lostRows{d.Name, q.Into, open.After, max(open.Until, windows.TickOf(now))}) // the earlier hub may have run until now
+				rows := *open
+				rows.Until = max(rows.Until, windows.TickOf(now)) // the earlier hub may have run until now
+				losses = append(losses, lostRows{writer: d.Name, topic: q.Into, rows: rows})
 			}
 		}
 	}
@@ -126,13 +128,13 @@ func MarkReaders(defs []pipelines.Definition, positions map[string]*BackupPositi
 					continue
 				}
 				if q.KeepsState() {
-					at.holes = append(at.holes, settings.Hole{RowSpan: settings.RowSpan{After: lost.after, Until: lost.until}, Topic: lost.topic, Restored: now.UTC()})
-					lost.until = switchAfterLoss(q.Parts(), q.Parts(), lost.until, lost.until)
-					at.markRows(i, settings.RowSpan{After: windows.Unset, Until: lost.until})
+					at.holes = append(at.holes, settings.Hole{Span: lost.rows, Topic: lost.topic, Restored: now.UTC()})
+					lost.rows.Until = switchAfterLoss(q.Parts(), q.Parts(), lost.rows.Until, lost.rows.Until)
+					at.markRows(i, windows.UpTo(lost.rows.Until))
 					at.lose("the rows that pipeline %s had yet to write", lost.writer)
 				}
 				if !slices.ContainsFunc(losses, func(l lostRows) bool { return l.writer == lost.writer && l.topic == q.Into }) {
-					losses = append(losses, lostRows{lost.writer, q.Into, lost.after, lost.until})
+					losses = append(losses, lostRows{writer: lost.writer, topic: q.Into, rows: lost.rows})
 				}
 			}
 		}

@@ -48,8 +48,8 @@ func (rn *Runner) absenceOf(c *change) (unwritten []marks.Mark, warnings []strin
 	t, _ := rn.topicsOf(d) // a definition that does not compile has no queries
 	for _, q := range t.plans[0] {
 		from := *earlier.read - d.Late
-		if span := earlier.written[q.Into]; span.After < span.Until {
-			from = span.Until + 1
+		if span := earlier.written[q.Into]; !span.IsEmpty() {
+			from = span.End()
 		}
 		unwritten = append(unwritten, marks.Mark{Pipeline: d.Name, From: min(max(from, now-d.Repair), now), To: now})
 	}

@@ -59,7 +59,7 @@ type BackupQuery struct {
 	Sources []string `json:"sources"`
 	State   []string `json:"state,omitempty"` // what a restore loses if one of the sources is gone
 	// Open is the rows that depend on that state.
-	Open *settings.RowSpan `json:"open,omitempty"`
+	Open *windows.Span `json:"open,omitempty"`
 }
 
 // ParseBackupPosition parses the JSON of a position.
@@ -200,10 +200,7 @@ func restoredDuty(run *settings.Run, topic string, p int32) pipelines.Restored {
 		restored.End, restored.Written = start.End, start.Written
 	}
 	if len(run.Partial) > 0 {
-		restored.Partial = map[int]pipelines.RowSpan{}
-		for query, span := range run.Partial {
-			restored.Partial[query] = pipelines.RowSpan(span)
-		}
+		restored.Partial = maps.Clone(run.Partial)
 	}
 	return restored
 }

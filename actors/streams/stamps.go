@@ -34,7 +34,7 @@ const maxDeletedStamps = 256
 
 // earlierRuns is the result of step 1.
 type earlierRuns struct {
-	written   map[string]rowid.Span // see settings.Stamps
+	written   map[string]windows.Span // see settings.Stamps
 	read      *windows.Tick
 	rowsAfter *windows.Tick
 	// rereadsFrom is the time from which a pipeline that is created again will read all of its input. It is
@@ -45,7 +45,7 @@ type earlierRuns struct {
 // studyEarlierRuns makes step 1. Without checkpoints, it assumes that the pipeline has reached the present.
 func (rn *Runner) studyEarlierRuns(ctx context.Context, name string) earlierRuns {
 	stamps := settings.ParseStamps(rn.Settings.Get(settings.PipelineStamps + name))
-	earlier := earlierRuns{written: map[string]rowid.Span{}, read: stamps.Read, rowsAfter: stamps.RowsAfter}
+	earlier := earlierRuns{written: map[string]windows.Span{}, read: stamps.Read, rowsAfter: stamps.RowsAfter}
 	maps.Copy(earlier.written, stamps.Written)
 	stored := rn.storedPipeline(name)
 	t, err := rn.topicsOf(&stored)
@@ -70,7 +70,7 @@ func (rn *Runner) studyEarlierRuns(ctx context.Context, name string) earlierRuns
 		earlier.read = laterOf(earlier.read, &read)
 	}
 	for _, q := range t.plans[0] {
-		span := rowid.Span{After: *cmp.Or(earlier.rowsAfter, new(windows.MinTick)), Until: closed}
+		span := windows.Span{After: *cmp.Or(earlier.rowsAfter, new(windows.MinTick)), Until: closed}
 		if len(q.First().Over) > 0 { // each key has its own watermark
 			span.Until = max(closed, read-stored.OutOfOrder)
 		}
@@ -78,7 +78,7 @@ func (rn *Runner) studyEarlierRuns(ctx context.Context, name string) earlierRuns
 			span.Until--
 		}
 		if q.FollowsWindow() {
-			earlier.written[q.Into] = earlier.written[q.Into].Cover(span)
+			earlier.written[q.Into] = earlier.written[q.Into].Join(span)
 		}
 	}
 	return earlier
@@ -91,7 +91,7 @@ func (rn *Runner) studyStamps(ctx context.Context, c *change) {
 		return
 	}
 	c.earlier = new(rn.studyEarlierRuns(ctx, c.def.Name))
-	maps.DeleteFunc(c.earlier.written, func(topic string, _ rowid.Span) bool { return rn.isUnwritten(ctx, topic) })
+	maps.DeleteFunc(c.earlier.written, func(topic string, _ windows.Span) bool { return rn.isUnwritten(ctx, topic) })
 	if stored.Name == "" && c.earlier.read != nil && rn.startsWithOldest(&c.def) {
 		if course, err := rn.planBackfill(ctx, &c.def, How{FromStart: true}); err == nil {
 			c.earlier.rereadsFrom = course.Began
@@ -167,7 +167,7 @@ func (rn *Runner) stampEntries(c *change, values map[string][]byte, courses []se
 func editedStamp(version uint64, old []rowid.Stamp) rowid.Stamp {
 	stamp := rowid.Stamp{Version: version}
 	for _, o := range old {
-		stamp.Missed, stamp.Rewrites = laterOf(stamp.Missed, o.Missed), stamp.Rewrites.Cover(o.Rewrites)
+		stamp.Missed, stamp.Rewrites = laterOf(stamp.Missed, o.Missed), stamp.Rewrites.Join(o.Rewrites)
 	}
 	return stamp
 }
@@ -249,7 +249,7 @@ func RestoredStamps(d *pipelines.Definition, value []byte, at *BackupPosition, n
 	for i, q := range queries {
 		// No restore keeps the device log, and the earlier hub may have gone on writing until now.
 		lost := slices.ContainsFunc(sql.Leaves(q.Parts()), func(leaf *sql.Query) bool { return leaf.FromDevices })
-		if lost || (at != nil && at.Course.Current.Partial[i] != settings.RowSpan{}) {
+		if lost || (at != nil && at.Course.Current.Partial[i] != windows.Span{}) {
 			run.Queries[i] = rowid.Stamp{Missed: new(windows.TickOf(now))}
 		}
 		run.Queries[i].Version = stamps.Newest

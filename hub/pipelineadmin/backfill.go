@@ -9,14 +9,13 @@ import (
 	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
 )
 
 // imported returns the times of the imported readings if pipelines start in the past. A history that does
 // not answer gives a warning, because a backfill needs only the log.
-func (p Pipelines) imported(ctx context.Context, o pipelineapi.ApplyOptions) (times []sql.Times, _ []pipeline.Warning) {
+func (p Pipelines) imported(ctx context.Context, o pipelineapi.ApplyOptions) (times []windows.Span, _ []pipeline.Warning) {
 	if p.Past == nil || (!o.FromStart && o.From.IsZero()) {
 		return nil, nil
 	}
@@ -27,7 +26,7 @@ func (p Pipelines) imported(ctx context.Context, o pipelineapi.ApplyOptions) (ti
 		return nil, streams.SourceWarnings([]string{`--from reads only the log, and the history did not say whether it has imported readings; if it has, run "gemello pipeline repair"`})
 	}
 	for _, period := range periods {
-		times = append(times, sql.Times{First: windows.TickOfMillis(period.From), Last: windows.TickOfMillis(period.To - 1)})
+		times = append(times, windows.Between(windows.TickOfMillis(period.From), windows.TickOfMillis(period.To-1)))
 	}
 	return times, nil
 }

@@ -11,28 +11,8 @@ type Stamp struct {
 	// It is nil if there is no such input.
 	Missed *windows.Tick `json:"missed,omitempty"`
 	// Rewrites has the ends of the windows that earlier runs may have written to the query's topic.
-	Rewrites Span `json:"rewrites,omitzero"`
+	Rewrites windows.Span `json:"rewrites,omitzero"`
 }
 
 // Lacks reports whether the run may lack input of a row that depends on the event times after first.
 func (s *Stamp) Lacks(first windows.Tick) bool { return s.Missed != nil && first < *s.Missed }
-
-// Span is the times in (After, Until].
-type Span struct {
-	After windows.Tick `json:"after"`
-	Until windows.Tick `json:"until"`
-}
-
-// Has reports whether a time is in the span.
-func (s Span) Has(t windows.Tick) bool { return s.After < t && t <= s.Until }
-
-// Cover returns the shortest span that has the times of both spans.
-func (s Span) Cover(other Span) Span {
-	switch {
-	case other.Until <= other.After:
-		return s
-	case s.Until <= s.After:
-		return other
-	}
-	return Span{min(s.After, other.After), max(s.Until, other.Until)}
-}

@@ -18,12 +18,9 @@ type Restored struct {
 	Written []windows.Tick
 	// Partial has the rows for which the restore has lost input, by the index of their query. It affects
 	// only their headers. A backfill sets SkipsPartial too, and does not write those rows.
-	Partial      map[int]RowSpan
+	Partial      map[int]windows.Span
 	SkipsPartial bool
 }
-
-// RowSpan is the rows whose times are in (After, Until].
-type RowSpan struct{ After, Until windows.Tick }
 
 // QueryIDs returns, for each query of a definition, the IDs that its parts have in checkpoints.
 func QueryIDs(d *Definition, queries []*sql.Query) [][]string {
@@ -61,8 +58,7 @@ func (p *pipeline) partialAfterRestore(t windows.Tick) bool {
 	if p.duty == nil || len(p.duty.Restored.Partial) == 0 {
 		return false
 	}
-	span := p.duty.Restored.Partial[p.selectAt]
-	return span.After < t && t <= span.Until
+	return p.duty.Restored.Partial[p.selectAt].Has(t)
 }
 
 // trailsBackup reports whether a record could still get the time of a row that has been written.

@@ -77,7 +77,7 @@ func TestLabelsFollowTheStampAndThePartition(t *testing.T) {
 	const query = "SELECT k, COUNT(*) + 1 AS n, System.Timestamp() AS e FROM s GROUP BY k, TumblingWindow(second, 1)"
 	second := func(n windows.Tick) windows.Tick { return partitiontest.Base + n*windows.Second }
 	o := Options{Source: "s", Stamp: func(Run, int) rowid.Stamp {
-		return rowid.Stamp{Version: 700, Missed: new(second(2)), Rewrites: rowid.Span{Until: second(1)}}
+		return rowid.Stamp{Version: 700, Missed: new(second(2)), Rewrites: windows.Span{Until: second(1)}}
 	}}
 	payloads := []string{`{"k":"a"}`, `{"k":"a"}`, `{"k":"a"}`, fmt.Sprintf(`{"k":%q}`, strings.Repeat("x", rowid.MaxGroup))}
 	all := labelsOf(t, o, query, payloads...)
