@@ -10,19 +10,22 @@ import (
 
 // Backup writes a backup of the running hub, as [backup.Take] describes.
 func (n *Node) Backup(ctx context.Context, w io.Writer, files []backup.File, withKey bool, hubKey []byte) (backupfile.Summary, error) {
-	o := &backup.Options{
+	return backup.Take(ctx, w, backup.Options{
 		Hub:         n.options.Hub,
 		Partitions:  n.options.Partitions,
-		Topics:      n.topics,
 		OwnedTopics: n.options.OwnedTopics,
 		Dir:         n.options.Data,
 		Now:         n.now,
-		Log:         n.log,
-		Settings:    n.settings,
-		Group:       n.group,
-		Devices:     n.Registry,
-		Twins:       n.twins,
-		Pipelines:   n.Runner,
-	}
-	return backup.Take(ctx, w, o, files, withKey, hubKey)
+
+		Log:       n.log,
+		Settings:  n.settings,
+		Group:     n.group,
+		Devices:   n.Registry,
+		Twins:     n.twins,
+		Pipelines: n.Runner,
+
+		Files:   files,
+		WithKey: withKey,
+		HubKey:  hubKey,
+	})
 }

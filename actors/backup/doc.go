@@ -1,25 +1,34 @@
-// Package backup copies the state of the actors that users write into a backup, and back into a log.
-// Package sql/actor describes that state, and docs/internals/formats/backup.md the entries.
+// Package backup takes a backup of a running hub, and restores a backup into an empty log. Package
+// persistence/backupfile reads and writes the file, which docs/internals/formats/backup.md describes.
 //
-// A backup calls [awaitActors], takes its copy of the settings, and makes a [actorSnapshot] of the actors in that
-// copy. A restore shows all entries to a [actorPlan], creates the plan's topics, and writes the records that the
-// plan makes of the entries.
+// # What a backup has
 //
-// # Invariants
+// Each part has its own files. A name that ends in _take reads the part from the hub, and a name that ends
+// in _restore writes it back.
 //
-//   - Each partition of a state is as of the end of one transaction, so its keys fit its position.
-//   - A state whose topic was missing has no entries, and a restore creates no topic for it. The restored
-//     pipeline is therefore suspended like the original, and does not start from nothing.
-//   - Memory does not grow with the number of keys. A restore keeps the ID of each device, though, so that it
-//     can leave out the keys of deleted devices.
+//	devices_*          identities, twins, queues, jobs and campaigns: the state of the devices cores
+//	settings_*         the hub's settings, such as the definitions of pipelines
+//	pipelines_*        how far each pipeline has read and written, and what a restore loses of it
+//	actors*            the state of the actors that users write
+//	former_twins       the earlier twins that repairs need
+//	owned_topics       the topics of features, such as the state of alarms
+//	topic_settings_*   the partitions and retention of topics
 //
-// # Actors that feed actors
+// The caller can add files of the data directory. A backup has no telemetry, no records of users' topics and
+// no open windows. A restored pipeline computes its open windows again if its source topic has outlasted the hub.
 //
-// Partitions commit independently, so some rows are always on their way from one actor to the next, and a
-// backup has no such rows. The order in which [snapshotActors] notes the ends of the topics decides their fate.
+// # Taking a backup
 //
-//   - Over a topic, the restored pipeline reads its input again, and each actor drops the rows that it has
-//     had. So the listener comes last, after a wait for the rows that the first actor will not emit again.
-//   - Over devices, nothing is read again and no position is kept. So the listener comes first, or it could
-//     get the row of a timer twice. It misses the rows that were on their way.
+// [Take] (take.go) does not stop the hub, so the parts are from slightly different moments, and their order
+// matters. It first copies the small parts, and notes the offsets at which the state of devices and actors
+// ends. Then it writes the file, and reads that state from the log as it goes.
+//
+// # Restoring a backup
+//
+// A restore needs no node, and may change the number of partitions.
+//
+//  1. [PlanRestore] (restore_plan.go) checks every entry, so that a bad backup is refused before any write.
+//  2. [Restore] (restore.go) creates the topics (restore_prepare.go).
+//  3. It reads the file again, and writes the records in batches (restore_writer.go).
+//  4. It commits the settings last, so a hub that has its settings is complete.
 package backup

@@ -40,33 +40,44 @@ func (t *OwnedTopic) keyPrefix() string {
 	return ""
 }
 
-// ownedEntries returns what a backup has of the features' topics, in the order of the file. Each
-// feature limits the size of its records.
-func (o *Options) ownedEntries(ctx context.Context) (entries []backupfile.Entry, err error) {
-	for _, t := range o.OwnedTopics {
-		claimed := o.Settings.Claimed(o.Hub, t.Name)
-		if t.OwnClaim != nil {
-			claimed, _ = t.OwnClaim(o.Settings.Snapshot())
-		}
-		if !claimed || t.Backup == 0 {
-			continue
-		}
-		records, err := o.Log.ReadSnapshot(ctx, t.Name)
-		if err != nil && !errors.Is(err, eventlog.ErrNoTopic) {
-			return nil, fmt.Errorf("cannot back up %s: %w", t.Owner, err)
-		}
-		for key, value := range records {
-			if t.Omit == nil || !t.Omit(key) {
-				entries = append(entries, backupfile.Entry{Kind: t.Backup, Key: t.keyPrefix() + key, Value: value})
-			}
-		}
+// isClaimed reports whether the feature has claimed the topic. Otherwise a topic of that name is a user's.
+func (t *OwnedTopic) isClaimed(hub string, s *settings.Settings) bool {
+	if t.OwnClaim == nil {
+		return s.Claimed(hub, t.Name)
 	}
-	slices.SortFunc(entries, func(a, b backupfile.Entry) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Key, b.Key)) })
-	// The settings in the backup must not be older than the state that a feature has derived from them.
-	return entries, o.Settings.CatchUp(ctx)
+	claimed, _ := t.OwnClaim(s.Snapshot())
+	return claimed
 }
 
-// topicOf returns the topic and the key of an entry that ownedEntries has made.
+// gatherOwnedTopics copies the records of the features' topics, in the order of the file. Each
+// feature limits the size of its records.
+func (t *taker) gatherOwnedTopics(ctx context.Context) error {
+	for _, topic := range t.OwnedTopics {
+		if topic.Backup == 0 || !topic.isClaimed(t.Hub, t.Settings) {
+			continue
+		}
+
+		records, err := t.Log.ReadSnapshot(ctx, topic.Name)
+		if err != nil && !errors.Is(err, eventlog.ErrNoTopic) {
+			return fmt.Errorf("cannot back up %s: %w", topic.Owner, err)
+		}
+
+		for key, value := range records {
+			if topic.Omit != nil && topic.Omit(key) {
+				continue
+			}
+			t.header.Announce(topic.Backup)
+			t.owned = append(t.owned, backupfile.Entry{Kind: topic.Backup, Key: topic.keyPrefix() + key, Value: value})
+		}
+	}
+
+	slices.SortFunc(t.owned, func(a, b backupfile.Entry) int {
+		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Key, b.Key))
+	})
+	return nil
+}
+
+// topicOf returns the topic and the key of an entry that gatherOwnedTopics has made.
 func (p *RestorePlan) topicOf(e *backupfile.Entry) (topic *OwnedTopic, key string, err error) {
 	for i := range p.owned {
 		t := &p.owned[i]
@@ -75,6 +86,19 @@ func (p *RestorePlan) topicOf(e *backupfile.Entry) (topic *OwnedTopic, key strin
 		}
 	}
 	return nil, "", fmt.Errorf("cannot restore the record %.200q, because this version of gemello does not know its topic; use the version that created the backup", e.Key)
+}
+
+// checkOwned notes that the backup has a record of a feature's topic.
+func (p *RestorePlan) checkOwned(e *backupfile.Entry) error {
+	t, _, err := p.topicOf(e)
+	if err != nil {
+		return err
+	}
+
+	if !slices.Contains(p.filled, t) {
+		p.filled = append(p.filled, t)
+	}
+	return nil
 }
 
 // claims returns the settings that claim the topics whose records the backup has.
@@ -87,40 +111,29 @@ func (p *RestorePlan) claims() (entries []settings.Entry) {
 	return entries
 }
 
-// OwnedTopics returns the names of the topics of features and pipelines that must not exist before the restore,
-// because the restored hub would inherit the records of an earlier hub.
-func (p *RestorePlan) OwnedTopics() (names []string) {
-	for _, t := range p.owned {
-		if t.OwnClaim != nil || slices.ContainsFunc(p.filled, func(other *OwnedTopic) bool { return other.Owner == t.Owner }) {
-			names = append(names, t.Name)
-		}
+// restoreOwned writes a record of a feature's topic, which has one partition.
+func (r *restorer) restoreOwned(ctx context.Context, e *backupfile.Entry) error {
+	t, key, err := r.Plan.topicOf(e)
+	if err != nil {
+		return err
 	}
-	if len(p.pipelines) > 0 { // they would merge the partial results of the earlier hub again
-		own := eventlog.NamesOf(p.verified.Header.Hub)
-		names = append(names, own.Shuffles[:]...)
-	}
-	if p.formerTwins {
-		names = append(names, eventlog.NamesOf(p.verified.Header.Hub).TwinHistory)
-	}
-	return append(names, p.actors.Reserved()...)
+	return r.out.write(ctx, t.Name, 0, key, e.Value)
 }
 
 // createClaimed creates the topics of [OwnedTopic.OwnClaim]. A topic that has outlasted the hub in an
 // external Kafka cluster stays as it is.
-func (r *restore) createClaimed(ctx context.Context) error {
-	values := map[string][]byte{}
-	for i := range r.settings {
-		values[string(r.settings[i].Key)] = r.settings[i].Value
-	}
-	for _, t := range r.o.Plan.owned {
+func (r *restorer) createClaimed(ctx context.Context) error {
+	values := r.settingValues()
+	for _, t := range r.Plan.owned {
 		if t.OwnClaim == nil {
 			continue
 		}
+
 		_, create := t.OwnClaim(values)
 		for _, spec := range create {
-			_, err := r.o.Log.Topic(ctx, spec.Name)
+			_, err := r.Log.Topic(ctx, spec.Name)
 			if errors.Is(err, eventlog.ErrNoTopic) {
-				err = r.o.Log.EnsureTopics(ctx, spec)
+				err = r.Log.EnsureTopics(ctx, spec)
 			}
 			if err != nil {
 				return fmt.Errorf("cannot set up the topics of %s: %w", t.Owner, err)

@@ -57,27 +57,41 @@ type RestorePlan struct {
 // plan too, so that the plan can be shown: see [RestorePlan.Refusal].
 func PlanRestore(ctx context.Context, o RestorePlanOptions) (*RestorePlan, error) {
 	if o.Verified.Summary().Settings == 0 {
-		return nil, fmt.Errorf("%w: the backup contains no hub settings", backupfile.ErrCorrupt)
+		return nil, errNoSettings
 	}
-	p := &RestorePlan{Partitions: o.Partitions, Work: devices.RestoredWork{Hold: o.Hold, Now: o.Now}, verified: o.Verified, owned: o.OwnedTopics}
-	p.actors = newActorPlan(&o.Verified.Header, o.Partitions)
-	p.positions = map[string]*streams.BackupPosition{}
-	if o.Verified.Header.TopicSettings == nil {
+
+	h := &o.Verified.Header
+	p := &RestorePlan{
+		Partitions: o.Partitions,
+		Work:       devices.RestoredWork{Hold: o.Hold, Now: o.Now},
+		positions:  map[string]*streams.BackupPosition{},
+		verified:   o.Verified,
+		actors:     newActorPlan(h, o.Partitions),
+		owned:      o.OwnedTopics,
+	}
+	if h.TopicSettings == nil {
 		p.Warnings = append(p.Warnings, `the backup has no topic settings, so topics that are created again get the default retention; check them with "gemello topic list"`)
 	}
-	passes := []func(*backupfile.Entry) error{p.check}
-	if from := o.Verified.Header.Partitions; from != o.Partitions {
-		p.repartition = devices.NewRepartition(from, o.Partitions, func(key string) int32 { return eventlog.Partition([]byte(key), o.Partitions) })
-		passes = []func(*backupfile.Entry) error{p.survey, p.check}
-	}
-	for _, visit := range passes {
+
+	readAll := func(visit func(*backupfile.Entry) error) error {
 		in, err := o.Open()
-		if err == nil {
-			err = p.read(ctx, in, visit)
-		}
 		if err != nil {
+			return err
+		}
+		return p.read(ctx, in, visit)
+	}
+
+	// Another partition count takes an extra reading, because how a record moves can depend on later records.
+	if h.Partitions != o.Partitions {
+		partitionOf := func(key string) int32 { return eventlog.Partition([]byte(key), o.Partitions) }
+		p.repartition = devices.NewRepartition(h.Partitions, o.Partitions, partitionOf)
+		if err := readAll(p.surveyEntry); err != nil {
 			return nil, err
 		}
+	}
+
+	if err := readAll(p.checkEntry); err != nil {
+		return nil, err
 	}
 	if p.repartition != nil {
 		p.Change = p.repartition.Report()
@@ -90,6 +104,7 @@ func (p *RestorePlan) read(ctx context.Context, in *backupfile.Reader, visit fun
 	if in.Header.Partitions != p.verified.Header.Partitions {
 		return errBackupChanged
 	}
+
 	var partition int32
 	for ctx.Err() == nil {
 		e, err := in.Next()
@@ -103,6 +118,7 @@ func (p *RestorePlan) read(ctx context.Context, in *backupfile.Reader, visit fun
 		case e.Kind == backupfile.KindState && e.Partition < partition:
 			return fmt.Errorf("%w: the partitions are out of order: the backup lists partition %d after partition %d", backupfile.ErrCorrupt, e.Partition, partition)
 		}
+
 		partition = e.Partition
 		if err := visit(e); err != nil {
 			return err
@@ -111,44 +127,39 @@ func (p *RestorePlan) read(ctx context.Context, in *backupfile.Reader, visit fun
 	return ctx.Err()
 }
 
-func (p *RestorePlan) survey(e *backupfile.Entry) error {
-	if e.Kind == backupfile.KindState {
+// surveyEntry prepares a change of the partition count, and refuses an entry that cannot be moved.
+func (p *RestorePlan) surveyEntry(e *backupfile.Entry) error {
+	switch e.Kind {
+	case backupfile.KindState:
 		return cannotMove(e, p.repartition.Survey(stateRecordOf(e)))
-	}
-	if e.Kind == backupfile.KindSetting {
+	case backupfile.KindSetting:
 		return settings.CheckRepartition(e.Key)
 	}
 	return nil
 }
 
-func (p *RestorePlan) check(e *backupfile.Entry) error {
-	if e.Kind == backupfile.KindSetting {
-		if err := p.notePipeline(e); err != nil {
-			return err
-		}
-	}
-	if e.Kind == backupfile.KindSetting || e.Kind == backupfile.KindFile || e.Kind == backupfile.KindActor {
-		return p.actors.Check(e)
-	}
+// checkEntry adds an entry to the plan, or returns why the entry cannot be restored.
+func (p *RestorePlan) checkEntry(e *backupfile.Entry) error {
 	if _, ok := p.formerTwinKey(e); ok {
 		p.formerTwins = true
 		return nil
 	}
-	if e.Kind != backupfile.KindState {
-		t, _, err := p.topicOf(e)
-		if err == nil && !slices.Contains(p.filled, t) {
-			p.filled = append(p.filled, t)
+
+	switch e.Kind {
+	case backupfile.KindState:
+		return p.checkDeviceState(e)
+	case backupfile.KindSetting:
+		if err := p.notePipeline(e); err != nil {
+			return err
 		}
-		return err
-	}
-	p.Contents.Add(e.Key)
-	if _, _, _, err := devices.Restored(e.Key, e.Value, 0, &p.Work); err != nil {
-		return cannotDecode(e, err)
-	}
-	if p.repartition == nil {
+		return p.actors.check(e)
+	case backupfile.KindActor:
+		return p.actors.check(e)
+	case backupfile.KindFile: // only the caller knows the files of a data directory
 		return nil
+	default:
+		return p.checkOwned(e)
 	}
-	return cannotMove(e, p.repartition.Count(stateRecordOf(e)))
 }
 
 // Refusal returns an error if unfinished jobs or campaigns prevent a change of the partition count. Their
@@ -157,13 +168,16 @@ func (p *RestorePlan) Refusal() error {
 	if p.Change == nil {
 		return nil
 	}
+
 	var unfinished []string
 	for _, id := range p.Change.UnfinishedJobs {
 		unfinished = append(unfinished, fmt.Sprintf("job %q", id))
 	}
+
 	for _, id := range p.Change.UnfinishedCampaigns {
 		unfinished = append(unfinished, fmt.Sprintf("campaign %q", id))
 	}
+
 	if len(unfinished) == 0 {
 		return nil
 	}
@@ -172,20 +186,24 @@ func (p *RestorePlan) Refusal() error {
 		strings.Join(unfinished, ", "))
 }
 
-func stateRecordOf(e *backupfile.Entry) devices.StateRecord {
-	return devices.StateRecord{Partition: e.Partition, Key: e.Key, Value: e.Value}
-}
-
-func cannotDecode(e *backupfile.Entry, err error) error {
-	return fmt.Errorf("%w: cannot decode the backed-up state of %.200q: %w", backupfile.ErrCorrupt, e.Key, err)
-}
-
-// cannotMove returns nil if err is nil.
-func cannotMove(e *backupfile.Entry, err error) error {
-	if err == nil {
-		return nil
+// OwnedTopics returns the names of the topics of features and pipelines that must not exist before the restore,
+// because the restored hub would inherit the records of an earlier hub.
+func (p *RestorePlan) OwnedTopics() (names []string) {
+	for _, t := range p.owned {
+		ownerHasRecords := slices.ContainsFunc(p.filled, func(other *OwnedTopic) bool { return other.Owner == t.Owner })
+		if t.OwnClaim != nil || ownerHasRecords {
+			names = append(names, t.Name)
+		}
 	}
-	return fmt.Errorf("cannot move the record %.200q to another partition: %w", e.Key, err)
+
+	own := eventlog.NamesOf(p.verified.Header.Hub)
+	if len(p.pipelines) > 0 { // they would merge the partial results of the earlier hub again
+		names = append(names, own.Shuffles[:]...)
+	}
+	if p.formerTwins {
+		names = append(names, own.TwinHistory)
+	}
+	return append(names, p.actors.reserved()...)
 }
 
 // Summary counts the entries of the backup.
