@@ -118,27 +118,27 @@ func (p *RepairPlan) CheckEnrichments(keys []string) error {
 }
 
 // Affected returns the ends of the rows that records with some event times can change.
-func (p *RepairPlan) Affected(from, to windows.Tick) (firstEnd, lastEnd windows.Tick) {
-	all := noTimes
+func (p *RepairPlan) Affected(events windows.Span) windows.Span {
+	all := windows.Between(windows.MaxTick, windows.MinTick) // empty, and never due if a ledger stores it
 	for _, q := range p.Outputs {
-		all = all.Join(q.Affected(Times{from, to}))
+		all = all.Join(q.Affected(events))
 	}
-	return all.First, all.Last
+	return all
 }
 
 // Needs returns the event times of the records on which the rows with some ends depend.
-func (p *RepairPlan) Needs(firstEnd, lastEnd windows.Tick) (from, to windows.Tick) {
-	all := noTimes
+func (p *RepairPlan) Needs(first, last windows.Tick) (from, to windows.Tick) {
+	var all windows.Span
 	for _, q := range p.Outputs {
-		all = all.Join(q.neededFor(Times{firstEnd, lastEnd}))
+		all = all.Join(q.neededFor(windows.Between(first, last)))
 	}
-	return all.First, all.Last
+	return all.First(), all.Last()
 }
 
 // NextEnd returns the first end after t that a row can have. That is t+1 if an output groups the records
 // of a source by System.Timestamp().
 func (p *RepairPlan) NextEnd(t windows.Tick) windows.Tick {
-	next := noTimes.First
+	next := windows.MaxTick
 	for _, q := range p.Outputs {
 		next = min(next, q.Grid().EndFrom(t+1))
 	}

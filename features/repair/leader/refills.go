@@ -5,7 +5,6 @@ import (
 
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/past/recompute"
 	"github.com/gemello/gemello/windows"
 )
@@ -22,16 +21,16 @@ func (t *term) refillsOf(writers map[string]string) map[string][]recompute.Refil
 			if r.DryRun || r.State != pipelineapi.RepairDone {
 				continue
 			}
-			refill := recompute.Refill{Began: r.Created, Ends: sql.Times{First: windows.TickOf(r.From) - r.Slack + 1, Last: r.Done}}
+			refill := recompute.Refill{Began: r.Created, Ends: windows.Between(windows.TickOf(r.From)-r.Slack+1, r.Done)}
 			if !r.To.Before(r.Created) { // the running pipeline writes the later windows
-				refill.Ends.Last = windows.MaxTick
+				refill.Ends.Until = windows.MaxTick
 			}
 			for _, k := range r.Kept {
 				list := &refill.Kept
 				if strings.HasPrefix(k.Reason, string(history.LostToDeletion)) {
 					list = &refill.Partial
 				}
-				*list = append(*list, sql.Times{First: windows.TickOf(k.From), Last: windows.TickOf(k.To)})
+				*list = append(*list, windows.Between(windows.TickOf(k.From), windows.TickOf(k.To)))
 			}
 			all[topic] = append(all[topic], refill)
 		}

@@ -86,7 +86,8 @@ func (l *Ledger) Follow(plan Plan, edition uint32) {
 	for i, r := range ranges {
 		sameWindows := plan.Reach() == l.Reach && plan.NextEnd(r.First-1) == r.First
 		if !sameWindows {
-			ranges[i].First, ranges[i].Last = plan.Affected(r.First-l.Reach, r.Last)
+			ends := plan.Affected(windows.Between(r.First-l.Reach, r.Last))
+			ranges[i].First, ranges[i].Last = ends.First(), ends.Last()
 		}
 	}
 	l.Edition, l.Reach, l.Findings = edition, plan.Reach(), nil
@@ -104,7 +105,8 @@ func (l *Ledger) Mark(plan Plan, list []marks.Mark, now time.Time) {
 		if storable(m.Device) {
 			r.Device = m.Device
 		}
-		r.First, r.Last = plan.Affected(m.From, m.To)
+		ends := plan.Affected(windows.Between(m.From, m.To))
+		r.First, r.Last = ends.First(), ends.Last()
 		if r.First <= r.Last {
 			ranges = append(ranges, r)
 		}

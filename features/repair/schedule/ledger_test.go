@@ -26,8 +26,8 @@ const hourly, daily = tumbling(hour), tumbling(day)
 
 func (w tumbling) Reach() windows.Tick                 { return windows.Tick(w) }
 func (w tumbling) NextEnd(t windows.Tick) windows.Tick { return (t/w.Reach() + 1) * w.Reach() }
-func (w tumbling) Affected(from, to windows.Tick) (first, last windows.Tick) {
-	return w.NextEnd(from - 1), w.NextEnd(to - 1)
+func (w tumbling) Affected(events windows.Span) windows.Span {
+	return windows.Between(w.NextEnd(events.After), w.NextEnd(events.Last()-1))
 }
 
 var present = year.Time()

@@ -37,7 +37,7 @@ func (r *Request) start(plan Plan) {
 		}
 	}
 	if !r.To.Before(r.Created) { // the range has no end, so it includes all windows that the past can affect
-		_, last := plan.Affected(to, to)
+		last := plan.Affected(windows.Instant(to)).Last()
 		r.Last = max(r.Last, last)
 	}
 	r.Unchanged, r.Kept, r.Findings, r.afterReports = 0, nil, nil, true

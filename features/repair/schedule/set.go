@@ -17,7 +17,7 @@ const (
 // Plan relates event times to the ends of a pipeline's windows.
 type Plan interface {
 	// Affected returns the first and last end of the windows that readings in [from, to] can change.
-	Affected(from, to windows.Tick) (first, last windows.Tick)
+	Affected(events windows.Span) windows.Span
 	// NextEnd returns the first end after t.
 	NextEnd(t windows.Tick) windows.Tick
 	// Reach returns how far before its end a window can depend on a reading.

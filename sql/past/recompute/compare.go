@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/sql/logrecord"
+	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/rowid"
 )
 
@@ -75,18 +76,18 @@ func (r *repair) compare(p *pair) error {
 	label := &cmp.Or(p.computed, written).label
 	out := t.outputs[label.Branch]
 	id, hasComplete := r.deviceOf(out, label), written != nil && !written.label.Incomplete
-	incomplete := !hasComplete && out.obstacles.find(id, instant(label.End), (*obstacle).makesIncomplete) != nil
+	incomplete := !hasComplete && out.obstacles.find(id, windows.Instant(label.End), (*obstacle).makesIncomplete) != nil
 	if p.computed != nil {
 		p.computed.label.Incomplete = incomplete
 	}
 	agrees := exists && p.agrees()
-	found := out.obstacles.find(id, instant(label.End), func(o *obstacle) bool {
+	found := out.obstacles.find(id, windows.Instant(label.End), func(o *obstacle) bool {
 		return o.kind == missingInput || (o.kind == earlierRow && !exists) || (o.kind == incompleteSource && hasComplete) ||
 			(!agrees && o.mayBeCountedIn(written))
 	})
 	switch {
 	case found != nil:
-		r.keep(found, instant(label.End), 1)
+		r.keep(found, windows.Instant(label.End), 1)
 		return nil
 	case agrees:
 		r.outcome.Unchanged++

@@ -8,7 +8,6 @@ import (
 
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/persistence/history/table"
-	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/rowid"
 	"github.com/gemello/gemello/windows/rowid/newest"
@@ -43,36 +42,37 @@ func (t *topic) isEarlier(label *rowid.Label) bool {
 
 // successors returns the ends of the output's windows that take the place of a row's window. A hopping window
 // stands for the time of its last hop.
-func (out *output) successors(label *rowid.Label) sql.Times {
+func (out *output) successors(label *rowid.Label) windows.Span {
 	last := out.grid.EndFrom(label.End)
 	if last == label.End && out.grid.Start(last) == label.Start {
-		return instant(last)
+		return windows.Instant(last)
 	}
-	return sql.Times{First: min(out.grid.EndFrom(label.Start+1), last), Last: last}
+	return windows.Between(min(out.grid.EndFrom(label.Start+1), last), last)
 }
 
 // succeeds reports whether some ends include a successor of a row.
-func (t *topic) succeeds(label *rowid.Label, ends sql.Times) bool {
+func (t *topic) succeeds(label *rowid.Label, ends windows.Span) bool {
 	return slices.ContainsFunc(t.outputs, func(out *output) bool {
 		common := out.successors(label).Common(ends)
-		return out.grid.EndFrom(common.First) <= common.Last
+		return out.grid.EndFrom(common.First()) <= common.Last()
 	})
 }
 
 // eachEarlier visits the earlier rows of all devices that have a successor with one of some ends, even if they are
 // withdrawn, and the records without a label that can be such rows.
-func (r *repair) eachEarlier(t *topic, ends sql.Times, visit func(*history.Row, *rowid.Label) error) error {
+func (r *repair) eachEarlier(t *topic, ends windows.Span, visit func(*history.Row, *rowid.Label) error) error {
 	read := ends
 	lastEnds := map[uint32]windows.Tick{} // of the branches that have shown no row from their last end on
 	for _, out := range t.outputs {
-		read.First = min(read.First, out.grid.PreviousEnd(out.grid.EndFrom(ends.First))+1)
-		lastEnds[out.common.Branch] = out.grid.PreviousEnd(out.grid.EndFrom(ends.Last + 1))
+		read.After = min(read.After, out.grid.PreviousEnd(out.grid.EndFrom(ends.First())))
+		lastEnds[out.common.Branch] = out.grid.PreviousEnd(out.grid.EndFrom(ends.End()))
 	}
-	unlabeled := history.Filter{From: (read.First - r.definition.Early).Millis(), To: math.MaxInt64}
+	unlabeled := history.Filter{From: (read.First() - r.definition.Early).Millis(), To: math.MaxInt64}
 	// A longer window ends after the range. The next row of each branch tells whether there is such a window.
 	for _, beyond := range []windows.Tick{0, 25 * windows.Hour, 32 * windows.Day, 367 * windows.Day} {
 		if beyond > 0 {
-			read.First, read.Last, unlabeled = read.Last+1, ends.Last+beyond, history.Filter{}
+			read = windows.Span{After: read.Until, Until: ends.Until + beyond}
+			unlabeled = history.Filter{}
 		}
 		if len(t.outputs) == 1 { // a summary usually saves reading the rows of all devices
 			all, err := table.Summarize(r.ctx, r.o.Past.Reader, t.name, unlabeled, periodOf(read))
@@ -82,9 +82,9 @@ func (r *repair) eachEarlier(t *topic, ends sql.Times, visit func(*history.Row, 
 				return err
 			case all.Records() == 0, onlyCurrent && beyond == 0 && r.withdraws(): // see cutShort
 				continue
-			case onlyCurrent && beyond == 0 && all.HasWindows(lastEnds[0].Millis(), read.Last.Millis()):
+			case onlyCurrent && beyond == 0 && all.HasWindows(lastEnds[0].Millis(), read.Last().Millis()):
 				return nil
-			case onlyCurrent && all.LastEnd > ends.Last.Millis() && all.LastEnd <= read.Last.Millis():
+			case onlyCurrent && all.LastEnd > ends.Last().Millis() && all.LastEnd <= read.Last().Millis():
 				return nil
 			}
 		}
@@ -96,7 +96,7 @@ func (r *repair) eachEarlier(t *topic, ends sql.Times, visit func(*history.Row, 
 				return nil
 			}
 			// A repair that was cut short has written only some successors.
-			cutShort := r.withdraws() && label.Repaired && label.End <= ends.Last
+			cutShort := r.withdraws() && label.Repaired && label.End <= ends.Last()
 			if label.End >= lastEnds[label.Branch] && !cutShort {
 				delete(lastEnds, label.Branch)
 			}
@@ -135,7 +135,7 @@ func (r *repair) grow() error {
 }
 
 // withSuccessors adds to some ends all closed successors of the earlier rows that they touch.
-func (r *repair) withSuccessors(ends sql.Times) (sql.Times, error) {
+func (r *repair) withSuccessors(ends windows.Span) (windows.Span, error) {
 	grown := ends
 	for _, t := range r.topics {
 		t.surveyed = true
@@ -155,7 +155,7 @@ func (r *repair) withSuccessors(ends sql.Times) (sql.Times, error) {
 			r.devices = map[string]bool{}
 		}
 	}
-	grown.Last = min(grown.Last, max(r.piece.Closed, r.piece.LastEnd))
+	grown.Until = min(grown.Until, max(r.piece.Closed, r.piece.LastEnd))
 	return grown, nil
 }
 
@@ -201,7 +201,7 @@ func (r *repair) noteUnlabeled(t *topic, record *history.Row) {
 		} else if r.isStray(record) {
 			continue
 		}
-		out.add(obstacle{cause: cause{kind: earlierRow, reason: withoutLabel}, ends: sql.Times{First: r.ends.First, Last: last}}, r.ends)
+		out.add(obstacle{cause: cause{kind: earlierRow, reason: withoutLabel}, ends: windows.Between(r.ends.First(), last)}, r.ends)
 	}
 }
 
@@ -209,7 +209,7 @@ func (r *repair) noteUnlabeled(t *topic, record *history.Row) {
 func (r *repair) noteOtherWriter(out *output, label *rowid.Label) {
 	deleted := r.o.Writers != nil && !r.o.Writers[label.Writer]
 	if deleted && label.Shape == out.common.Shape && !label.Withdrawn {
-		out.add(obstacle{cause: cause{kind: earlierRow, reason: formerName}, ends: instant(label.End), device: r.deviceOf(out, label)}, r.ends)
+		out.add(obstacle{cause: cause{kind: earlierRow, reason: formerName}, ends: windows.Instant(label.End), device: r.deviceOf(out, label)}, r.ends)
 	}
 }
 
@@ -244,7 +244,7 @@ func (r *repair) obstacleTo(t *topic, earlier *row) *obstacle {
 	var indirect *obstacle
 	for _, out := range t.outputs {
 		ends, device := out.successors(&earlier.label), ""
-		if ends.Last > r.ends.Last {
+		if ends.Last() > r.ends.Last() {
 			return &obstacle{cause: cause{reason: stillOpen}}
 		}
 		if out.deviceKey >= 0 {
@@ -274,11 +274,11 @@ func (r *repair) withdrawEarlier() error {
 			earlier := writtenRow(record, label)
 			switch found := r.obstacleTo(t, &earlier); {
 			case !t.succeeds(label, r.owned):
-				if !r.piece.More || label.End < r.owned.First {
-					r.keep(&obstacle{cause: cause{reason: overlapping}}, instant(label.End), 1)
+				if !r.piece.More || label.End < r.owned.First() {
+					r.keep(&obstacle{cause: cause{reason: overlapping}}, windows.Instant(label.End), 1)
 				}
 			case found != nil:
-				r.keep(found, instant(label.End), 1)
+				r.keep(found, windows.Instant(label.End), 1)
 			default:
 				return r.withdraw(t, &earlier, false)
 			}

@@ -16,7 +16,7 @@ import (
 // obstacle is a reason not to repair some rows of an output.
 type obstacle struct {
 	cause
-	ends   sql.Times
+	ends   windows.Span
 	device string // "": any device
 	// For laterLoss: the lost records could be read only in this period, in Unix milliseconds.
 	readable history.Period
@@ -73,13 +73,13 @@ type obstacles struct {
 const maxListed = 16
 
 // add adds an obstacle of an output, if the obstacle concerns some of the given ends.
-func (out *output) add(o obstacle, within sql.Times) {
+func (out *output) add(o obstacle, within windows.Span) {
 	s, grid := &out.obstacles, out.grid
 	ends := o.ends.Common(within)
-	if ends.IsEmpty() || grid.EndFrom(ends.First) > ends.Last {
+	if ends.IsEmpty() || grid.EndFrom(ends.First()) > ends.Last() {
 		return
 	}
-	o.ends, o.device = sql.Times{First: grid.EndFrom(ends.First), Last: grid.PreviousEnd(grid.EndFrom(ends.Last + 1))}, strings.Clone(o.device)
+	o.ends, o.device = windows.Between(grid.EndFrom(ends.First()), grid.PreviousEnd(grid.EndFrom(ends.End()))), strings.Clone(o.device)
 	s.all = merge(s.all, o, grid)
 	if s.byDevice[o.device] == nil && len(s.byDevice) >= s.maxDevices {
 		o.device = ""
@@ -88,7 +88,7 @@ func (out *output) add(o obstacle, within sql.Times) {
 }
 
 func merge(list []obstacle, o obstacle, grid *windows.Window) []obstacle {
-	near := sql.Times{First: grid.PreviousEnd(o.ends.First), Last: grid.NextEnd(o.ends.Last)}
+	near := windows.Between(grid.PreviousEnd(o.ends.First()), grid.NextEnd(o.ends.Last()))
 	at := slices.IndexFunc(list, func(known obstacle) bool {
 		return known.cause == o.cause && (len(list) >= maxListed || (known.readable == o.readable && known.ends.Overlaps(near)))
 	})
@@ -105,7 +105,7 @@ func merge(list []obstacle, o obstacle, grid *windows.Window) []obstacle {
 
 // find returns an obstacle that applies to the rows of a device, or of any device if that is "". It returns nil
 // if there is none.
-func (s *obstacles) find(device string, ends sql.Times, applies func(*obstacle) bool) *obstacle {
+func (s *obstacles) find(device string, ends windows.Span, applies func(*obstacle) bool) *obstacle {
 	lists := [2][]obstacle{s.all}
 	if device != "" {
 		lists = [2][]obstacle{s.byDevice[""], s.byDevice[device]}
@@ -120,8 +120,6 @@ func (s *obstacles) find(device string, ends sql.Times, applies func(*obstacle) 
 	return nil
 }
 
-func instant(t windows.Tick) sql.Times { return sql.Times{First: t, Last: t} }
-
 // noteDoubt makes obstacles of input that could not be processed.
 func (r *repair) noteDoubt(d past.Doubt) {
 	why := cause{reason: d.Reason}
@@ -129,9 +127,9 @@ func (r *repair) noteDoubt(d past.Doubt) {
 		why.kind = incompleteSource
 	}
 	for _, out := range r.outputs {
-		ends := out.query.Affected(d.Times)
+		ends := out.query.Affected(d.Times.Span())
 		if d.Leaf == nil { // the row can be that of the last step
-			ends = ends.Join(d.Times)
+			ends = ends.Join(d.Times.Span())
 		} else if !slices.Contains(out.leaves, d.Leaf) {
 			continue
 		}
@@ -166,14 +164,14 @@ func (r *repair) noteLossOfLeaf(out *output, leaf *sql.Query, loss history.Loss)
 	d, o := &r.definition, obstacle{cause: cause{reason: string(loss.Reason)}, device: loss.Device}
 	add := func(late, early windows.Tick) {
 		events := loss.EventTimes(leaf.TimedByMeasurement(), late.Millis(), early.Millis())
-		o.ends = out.query.Affected(sql.Times{First: tickOf(events.From), Last: tickOf(events.To) - 1})
+		o.ends = out.query.Affected(windows.Between(tickOf(events.From), tickOf(events.To)-1))
 		out.add(o, r.ends)
 	}
 	if leaf.Timestamp == nil {
 		add(0, 0)
 		return
 	}
-	uncertain := out.query.Affected(sql.Times{First: tickOf(loss.Arrived.From) - d.Repair, Last: tickOf(loss.Arrived.From)})
+	uncertain := out.query.Affected(windows.Between(tickOf(loss.Arrived.From)-d.Repair, tickOf(loss.Arrived.From)))
 	tookRows := loss.GoneBy != 0 && loss.Device == "" && d.Repair > 0
 	if tookRows {
 		o.reason += "; repaired rows before that time lack any late readings among the lost records, so added rows are marked as incomplete"
@@ -196,14 +194,14 @@ func tickOf(ms int64) windows.Tick {
 }
 
 // keep reports rows that an obstacle has kept from being repaired.
-func (r *repair) keep(o *obstacle, ends sql.Times, rows int64) {
+func (r *repair) keep(o *obstacle, ends windows.Span, rows int64) {
 	at := slices.IndexFunc(r.outcome.Kept, func(k Kept) bool { return k.Reason == o.reason })
 	if at < 0 {
-		r.outcome.Kept = append(r.outcome.Kept, Kept{Reason: o.reason, Rows: rows, FirstEnd: ends.First, LastEnd: ends.Last, Device: o.device})
+		r.outcome.Kept = append(r.outcome.Kept, Kept{Reason: o.reason, Rows: rows, FirstEnd: ends.First(), LastEnd: ends.Last(), Device: o.device})
 		return
 	}
 	k := &r.outcome.Kept[at]
-	k.Rows, k.FirstEnd, k.LastEnd = k.Rows+rows, min(k.FirstEnd, ends.First), max(k.LastEnd, ends.Last)
+	k.Rows, k.FirstEnd, k.LastEnd = k.Rows+rows, min(k.FirstEnd, ends.First()), max(k.LastEnd, ends.Last())
 	if k.Device != o.device {
 		k.Device = ""
 	}
@@ -224,7 +222,7 @@ func (r *repair) reportUnmet() {
 		}
 		for _, o := range slices.Concat(slices.Collect(maps.Values(out.obstacles.byDevice))...) {
 			if strings.HasPrefix(o.reason, NeedsReread) {
-				r.outcome.Outdated = append(r.outcome.Outdated, Kept{Device: o.device, FirstEnd: o.ends.First, LastEnd: o.ends.Last})
+				r.outcome.Outdated = append(r.outcome.Outdated, Kept{Device: o.device, FirstEnd: o.ends.First(), LastEnd: o.ends.Last()})
 			}
 		}
 	}

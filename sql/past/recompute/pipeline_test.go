@@ -62,11 +62,11 @@ func TestCoresAndRepairsAgreeOnWhetherDevicesStayApart(t *testing.T) {
 
 func TestThePlanNamesNoMoreThanIsNeeded(t *testing.T) {
 	plan := newRig(t).compile(sums(byDay + " HOLD Duration(hour, 6)")).Plan
-	if first, last := plan.Affected(hour(24), hour(42)); first != hour(24) || last != hour(48) {
-		t.Errorf("the affected ends are %v to %v", first, last)
+	if ends := plan.Affected(windows.Between(hour(24), hour(42))); ends != windows.Between(hour(24), hour(48)) {
+		t.Errorf("the affected ends are %v to %v", ends.First(), ends.Last())
 	}
-	if from, to := plan.Needs(hour(25), hour(71)); from != hour(18)+1 || to != hour(48) {
-		t.Errorf("the needed times are %v to %v", from, to)
+	if events := windows.Between(plan.Needs(hour(25), hour(71))); events != windows.Between(hour(18)+1, hour(48)) {
+		t.Errorf("the needed times are %v to %v", events.First(), events.Last())
 	}
 	if next, reach := plan.NextEnd(hour(24)), plan.Reach(); next != hour(48) || reach != 30*windows.Hour {
 		t.Errorf("the next end is %v, and the reach is %v", next, reach.Duration())

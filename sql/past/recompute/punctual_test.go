@@ -111,7 +111,8 @@ func checkAgainstCore(t *testing.T, random *rand.Rand, query string) {
 	for _, m := range readings {
 		if isLate(m) {
 			r.store(m)
-			first, last := p.Plan.Affected(m.at, m.at)
+			ends := p.Plan.Affected(windows.Instant(m.at))
+			first, last := ends.First(), ends.Last()
 			r.run(p, Piece{FirstEnd: first, LastEnd: last, Devices: []string{m.device}})
 		}
 	}

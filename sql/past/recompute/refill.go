@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -13,10 +12,10 @@ import (
 // result topics, so without refills only the first pipeline of a chain could get its past back.
 type Refill struct {
 	Began time.Time
-	Ends  sql.Times
-	Kept  []sql.Times // the exceptions
+	Ends  windows.Span
+	Kept  []windows.Span // the exceptions
 	// Partial are the ends that lack rows for good, because the history of a device was deleted.
-	Partial []sql.Times
+	Partial []windows.Span
 }
 
 // Hole has the times of the rows that a topic has lost.
@@ -28,11 +27,11 @@ type Hole struct {
 
 // noteHole makes obstacles of the rows that a topic has lost, and has not got back since.
 func (r *repair) noteHole(out *output, hole Hole) {
-	topic, missing := hole.Topic, []sql.Times{{First: hole.First, Last: hole.Last}}
+	topic, missing := hole.Topic, []windows.Span{windows.Between(hole.First, hole.Last)}
 	for _, refill := range r.o.Refills[topic] {
 		if refill.Began.UnixMilli() >= hole.Since {
-			missing = without(missing, without([]sql.Times{refill.Ends}, refill.Kept))
-			for _, ends := range without(refill.Partial, []sql.Times{{First: windows.MinTick, Last: hole.First - 1}, {First: tickOf(hole.Since) + 1, Last: windows.MaxTick}}) {
+			missing = without(missing, without([]windows.Span{refill.Ends}, refill.Kept))
+			for _, ends := range without(refill.Partial, []windows.Span{windows.Between(windows.MinTick, hole.First-1), windows.Between(tickOf(hole.Since)+1, windows.MaxTick)}) {
 				out.add(obstacle{cause: cause{kind: incompleteSource, reason: string(history.LostToDeletion)}, ends: out.query.Affected(ends)}, r.ends)
 			}
 		}
@@ -44,13 +43,13 @@ func (r *repair) noteHole(out *output, hole Hole) {
 }
 
 // without returns the parts of some ranges that lie in none of the holes.
-func without(ranges, holes []sql.Times) []sql.Times {
+func without(ranges, holes []windows.Span) []windows.Span {
 	for _, hole := range holes {
-		var rest []sql.Times
+		var rest []windows.Span
 		for _, t := range ranges {
-			rest = append(rest, sql.Times{First: t.First, Last: min(t.Last, hole.First-1)}, sql.Times{First: max(t.First, hole.Last+1), Last: t.Last})
+			rest = append(rest, windows.Between(t.First(), min(t.Last(), hole.After)), windows.Between(max(t.First(), hole.End()), t.Last()))
 		}
-		ranges = slices.DeleteFunc(rest, sql.Times.IsEmpty)
+		ranges = slices.DeleteFunc(rest, windows.Span.IsEmpty)
 	}
 	return ranges
 }

@@ -7,18 +7,18 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/rowid"
 )
 
 func TestAChainIsRepairedWhereItsSourceWasRefilled(t *testing.T) {
 	reader := define("SELECT deviceId, SUM(v) AS v INTO daily FROM output TIMESTAMP BY t GROUP BY deviceId, " + byDay)
-	ends := func(first, last float64) sql.Times { return sql.Times{First: hour(first) + 1, Last: hour(last)} }
+	ends := func(first, last float64) windows.Span { return windows.Between(hour(first)+1, hour(last)) }
 	before, after := hour(99).Time(), hour(101).Time()
 	for want, refills := range map[string][]Refill{
 		"+0 ~0 -0 =0, kept 3 in 24..72": {{Began: before, Ends: ends(0, 72)}},
 		"+2 ~0 -0 =0, kept 1 in 24..24": {{Began: after, Ends: ends(3, 72)}},
-		"+2 ~0 -0 =0, kept 1 in 48..48": {{Began: after, Ends: ends(0, 72), Kept: []sql.Times{ends(30, 31)}}},
+		"+2 ~0 -0 =0, kept 1 in 48..48": {{Began: after, Ends: ends(0, 72), Kept: []windows.Span{ends(30, 31)}}},
 		"+3 ~0 -0 =0":                   {{Began: after, Ends: ends(0, 30)}, {Began: after, Ends: ends(30, 72)}},
 	} {
 		r := started(t, sums(byHour), hourly(72, "a"))
@@ -33,7 +33,7 @@ func TestAChainIsRefilledAsIncompleteAfterADeletion(t *testing.T) {
 	r := started(t, sums(byHour), hourly(72, "a"))
 	r.Losses["output"] = []history.Loss{{Arrived: history.Period{To: hour(100).Millis()}, Reason: history.LostWithTopic}}
 	r.o.Refills = map[string][]Refill{"output": {{
-		Began: hour(101).Time(), Ends: sql.Times{First: hour(0), Last: hour(72)}, Partial: []sql.Times{{First: hour(1), Last: hour(30)}},
+		Began: hour(101).Time(), Ends: windows.Between(hour(0), hour(72)), Partial: []windows.Span{windows.Between(hour(1), hour(30))},
 	}}}
 	r.expect(reader, hours(24, 72), "+3 ~0 -0 =0")
 	r.expectIncomplete("daily", true, true, false)
@@ -95,6 +95,6 @@ func TestAHoleKeepsOnlyItsRowsUntilItIsRefilled(t *testing.T) {
 	r := started(t, sums(byHour), hourly(72, "a"))
 	r.o.Holes = []Hole{{"output", hour(30), hour(31), hour(100).Millis()}, {"other", hour(0), hour(72), hour(100).Millis()}}
 	r.expect(reader, hours(24, 72), "+2 ~0 -0 =0, kept 1 in 48..48")
-	r.o.Refills = map[string][]Refill{"output": {{Began: hour(101).Time(), Ends: sql.Times{First: hour(30), Last: hour(31)}}}}
+	r.o.Refills = map[string][]Refill{"output": {{Began: hour(101).Time(), Ends: windows.Between(hour(30), hour(31))}}}
 	r.expect(reader, hours(24, 72), "+1 ~0 -0 =2")
 }

@@ -37,8 +37,8 @@ type repair struct {
 	o     Options
 	emit  func(Change) error
 
-	ends    sql.Times // of the rows that are compared
-	owned   sql.Times // the part of ends whose rows replace those of earlier queries
+	ends    windows.Span // of the rows that are compared
+	owned   windows.Span // the part of ends whose rows replace those of earlier queries
 	topics  []*topic
 	outputs []*output // in the order of Plan.Outputs
 	sorter  *past.FieldSorter
@@ -82,7 +82,7 @@ func (p *Pipeline) Run(ctx context.Context, piece Piece, o Options, emit func(Ch
 	}
 	// The sorter needs an eighth of the memory, and the obstacles and devices need less.
 	o.Past.MaxMemory, o.Past.MaxDisk = cmp.Or(o.Past.MaxMemory, past.DefaultMaxMemory)/5*4, cmp.Or(o.Past.MaxDisk, past.DefaultMaxDisk)/2
-	ends := sql.Times{First: piece.FirstEnd, Last: piece.LastEnd}
+	ends := windows.Between(piece.FirstEnd, piece.LastEnd)
 	r := &repair{Pipeline: p, ctx: ctx, piece: piece, o: o, emit: emit, ends: ends, owned: ends, sorter: past.NewFieldSorter(ctx, o.Past)}
 	defer func() { err = cmp.Or(err, r.sorter.Close()) }()
 	for _, q := range p.Plan.Outputs {
@@ -94,7 +94,7 @@ func (p *Pipeline) Run(ctx context.Context, piece Piece, o Options, emit func(Ch
 		}
 	}
 	r.reportUnmet()
-	r.outcome.LastEnd = r.owned.Last
+	r.outcome.LastEnd = r.owned.Last()
 	return r.outcome, nil
 }
 
@@ -135,7 +135,7 @@ func (r *repair) compute() error {
 		}
 	}
 	stats, err := r.past.Replay(r.ctx, r.o.Past, past.Replay{
-		Ends: r.ends, Devices: r.piece.Devices, Twins: r.o.Twins, Followed: r.o.Followed, Index: r.o.Index,
+		Ends: sql.Times{First: r.ends.First(), Last: r.ends.Last()}, Devices: r.piece.Devices, Twins: r.o.Twins, Followed: r.o.Followed, Index: r.o.Index,
 		Row: r.addComputed, Doubt: r.noteDoubt, Loss: r.noteLoss, Remarks: &r.outcome.Remarks,
 	})
 	r.outcome.Records = stats.Records

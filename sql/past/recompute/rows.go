@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/persistence/history/table"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/execution"
+	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/rowid"
 )
 
@@ -78,7 +79,7 @@ func (r *repair) readWritten() error {
 	for _, t := range r.topics {
 		var f history.Filter
 		if !r.withdraws() { // an empty range at the first window spares the reader the older part of the log
-			f.From = (r.ends.First - r.definition.Early).Millis()
+			f.From = (r.ends.First() - r.definition.Early).Millis()
 			f.To = f.From
 		}
 		if !slices.ContainsFunc(t.outputs, func(out *output) bool { return len(out.query.Keys) > 1 }) {
@@ -105,13 +106,13 @@ func (r *repair) readWritten() error {
 	return nil
 }
 
-func periodOf(t sql.Times) history.Period {
-	return history.Period{From: t.First.Millis(), To: t.Last.Millis() + 1}
+func periodOf(t windows.Span) history.Period {
+	return history.Period{From: t.First().Millis(), To: t.Last().Millis() + 1}
 }
 
 // eachWritten visits the newest versions of all writers' rows with some ends, also if they are withdrawn. It also
 // visits the records without a label that arrived in the filter's range.
-func (r *repair) eachWritten(t *topic, f history.Filter, ends sql.Times, visit func(*history.Row, *rowid.Label) error) error {
+func (r *repair) eachWritten(t *topic, f history.Filter, ends windows.Span, visit func(*history.Row, *rowid.Label) error) error {
 	f.Columns = history.Properties
 	rows, err := table.Open(r.ctx, r.o.Past.Reader, t.name, f, table.Options{
 		Windows: periodOf(ends), Withdrawn: true, MaxMemory: r.o.Past.MaxMemory / 2, Pace: r.o.Past.Pace,
