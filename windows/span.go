@@ -7,9 +7,10 @@ import "math"
 //
 // Other kinds of bounds have their own constructors and accessors:
 //
-//	[first, last]                      Between        First, Last
-//	[start, end)                       SpanFrom       First, End
-//	[from, to) in Unix milliseconds    SpanOfMillis   Millis
+//	[first, last]                         Between         First, Last
+//	[start, end)                          SpanFrom        First, End
+//	[first, last] in Unix milliseconds    BetweenMillis   FromMillis, LastMillis
+//	[from, to) in Unix milliseconds       SpanOfMillis    FromMillis, ToMillis
 //
 // A span without a beginning has After set to [Unset], and a span without an end has Until set to [Never].
 // Those two are not instants, and stay as they are in all conversions.
@@ -29,14 +30,14 @@ func Between(first, last Tick) Span { return Span{After: first.moved(-1), Until:
 // SpanFrom returns the times from start, which is included, to end, which is not.
 func SpanFrom(start, end Tick) Span { return Between(start, end.moved(-1)) }
 
-// SpanOfMillis is [SpanFrom] for Unix milliseconds. A bound that no Tick holds leaves that side open.
-func SpanOfMillis(from, to int64) Span { return SpanFrom(boundOfMillis(from), boundOfMillis(to)) }
-
 // Instant returns the span that has only one time.
 func Instant(t Tick) Span { return Between(t, t) }
 
 // UpTo returns last and all earlier times.
 func UpTo(last Tick) Span { return Span{After: Unset, Until: last} }
+
+// Since returns first and all later times.
+func Since(first Tick) Span { return Between(first, Never) }
 
 // AllTime returns the times from [MinTick] to [MaxTick], for which the arithmetic of windows is defined.
 func AllTime() Span { return Between(MinTick, MaxTick) }
@@ -50,18 +51,8 @@ func (s Span) Last() Tick { return s.Until }
 // End returns the earliest time after the span.
 func (s Span) End() Tick { return s.Until.moved(1) }
 
-// Millis returns the Unix milliseconds [from, to) that the span touches. They are equal if it is empty. An
-// open side gives the least or the greatest int64.
-func (s Span) Millis() (from, to int64) {
-	from = millisOfBound(s.First())
-	switch {
-	case s.IsEmpty():
-		return from, from
-	case s.Until == Never:
-		return from, math.MaxInt64
-	}
-	return from, s.Until.Millis() + 1
-}
+// IsZero reports whether s is the zero value, which some fields use for a span that is not given.
+func (s Span) IsZero() bool { return s == Span{} }
 
 // IsEmpty reports whether the span has no time.
 func (s Span) IsEmpty() bool { return s.Until <= s.After }
@@ -112,21 +103,4 @@ func (t Tick) moved(by Tick) Tick {
 		return Unset
 	}
 	return t + by
-}
-
-func boundOfMillis(ms int64) Tick {
-	switch {
-	case ms > int64(Never/Millisecond):
-		return Never
-	case ms < int64(Unset/Millisecond):
-		return Unset
-	}
-	return TickOfMillis(ms)
-}
-
-func millisOfBound(t Tick) int64 {
-	if t == Unset || t == Never {
-		return int64(t)
-	}
-	return t.Millis()
 }
