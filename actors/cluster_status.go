@@ -171,7 +171,7 @@ func (n *Node) holdings(ctx context.Context, next []int32) *holdings {
 			Rewind: h.Rewind, Saved: h.Saved, Age: h.Age, Warm: h.Warm,
 		})
 	}
-	out.Connections = n.connections.count()
+	out.Connections = n.ConnectionCount()
 	if o := n.owners; o != nil {
 		o.mu.Lock()
 		defer o.mu.Unlock()

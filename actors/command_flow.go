@@ -69,8 +69,8 @@ func (d *deviceActor) fetchCommands() {
 	if d.current == nil || !d.features[ingest.FeatureCommands] && d.filters == nil {
 		return
 	}
-	now, window := d.node.now(), d.commandWindow()
-	if (f.fetching || f.unsettled >= window) && now.Sub(f.fetchedAt) < d.node.options.Commands.Lock/2 {
+	now, window := d.system.now(), d.commandWindow()
+	if (f.fetching || f.unsettled >= window) && now.Sub(f.fetchedAt) < d.system.commandLock/2 {
 		f.more = true
 		return
 	}
@@ -78,22 +78,22 @@ func (d *deviceActor) fetchCommands() {
 		f.unsettled = 0
 	}
 	f.fetching, f.more, f.fetchedAt = true, false, now
-	node, ref, session, filters := d.node, d.ref, d.current.Session, d.filters
+	sys, ref, session, filters := d.system, d.ref, d.current.Session, d.filters
 	room := int64(window - f.unsettled)
 	if filters == nil {
-		node.receiveCommands(ref, session, room, device.Receiver{})
+		sys.receiveCommands(ref, session, room, device.Receiver{})
 		return
 	}
 	to := device.Receiver{OnlyTopics: !d.features[ingest.FeatureCommands]}
 	go func() { // the actor must not wait for the core; the read ends with the node
-		ctx, cancel := context.WithTimeout(node.ctx, registry.RequestTimeout)
+		ctx, cancel := context.WithTimeout(sys.ctx, registry.RequestTimeout)
 		defer cancel()
 		var err error
-		if to.Topics, err = node.matchingTopics(ctx, ref, filters); err != nil || to.OnlyTopics && len(to.Topics) == 0 {
-			node.send(ref.String(), &commandsReceived{Session: session, Err: node.codec.Pack(err)})
+		if to.Topics, err = sys.matchingTopics(ctx, ref, filters); err != nil || to.OnlyTopics && len(to.Topics) == 0 {
+			sys.send(ref.String(), &commandsReceived{Session: session, Err: sys.codec.Pack(err)})
 			return
 		}
-		node.send(ref.String(), &topicsMatched{session, room, to})
+		sys.send(ref.String(), &topicsMatched{session, room, to})
 	}()
 }
 
@@ -110,19 +110,19 @@ func (*topicsMatched) toItself() {}
 // follow the record of the next connection, which would then wait for the commands until their locks end.
 func (d *deviceActor) topicsMatched(m *topicsMatched) {
 	if d.current != nil && d.current.Session == m.session {
-		d.node.receiveCommands(d.ref, m.session, m.room, m.to)
+		d.system.receiveCommands(d.ref, m.session, m.room, m.to)
 	}
 }
 
 // receiveCommands has the core lock up to room commands for a session, and sends them to its actor.
-func (n *Node) receiveCommands(ref device.Ref, session string, room int64, to device.Receiver) {
-	ctx, cancel := context.WithTimeout(n.ctx, registry.RequestTimeout)
-	h := append(devices.ReceiveHeaders(ref, device.Audit{Actor: "device:" + ref.String()}, room, n.options.Commands.Lock),
+func (sys *System) receiveCommands(ref device.Ref, session string, room int64, to device.Receiver) {
+	ctx, cancel := context.WithTimeout(sys.ctx, registry.RequestTimeout)
+	h := append(devices.ReceiveHeaders(ref, device.Audit{Actor: "device:" + ref.String()}, room, sys.commandLock),
 		partition.Header{Key: device.HeaderSession, Value: []byte(session)})
 	body, h := devices.ForReceiver(h, to)
-	n.Submit(ctx, device.KindReceive, ref.Device, body, h, func(r partition.Reply) {
+	sys.registry.Submit(ctx, device.KindReceive, ref.Device, body, h, func(r partition.Reply) {
 		cancel()
-		n.send(ref.String(), &commandsReceived{Session: session, Commands: r.Commands, Waiting: r.Count, Err: n.codec.Pack(r.Err)})
+		sys.send(ref.String(), &commandsReceived{Session: session, Commands: r.Commands, Waiting: r.Count, Err: sys.codec.Pack(r.Err)})
 	})
 }
 
@@ -130,15 +130,15 @@ func (d *deviceActor) commandsReceived(m *commandsReceived) {
 	f := &d.commands
 	if d.current == nil || d.current.Session != m.Session {
 		// The core has taken them back, or will when their locks end.
-		if node, entity := d.node, d.ref.String(); node.owners != nil && m.Tries < maxUnknownTries && node.owners.isGathering(node.PartitionOf(d.ref.Device)) {
+		if sys, entity := d.system, d.ref.String(); sys.owners != nil && m.Tries < maxUnknownTries && sys.IsGathering(sys.registry.PartitionOf(d.ref.Device)) {
 			again := *m
 			again.Tries++
-			time.AfterFunc(unknownRetry, func() { node.send(entity, &again) })
+			time.AfterFunc(unknownRetry, func() { sys.send(entity, &again) })
 		}
 		return
 	}
 	f.fetching = false
-	if err := d.node.codec.Unpack(m.Err); err != nil {
+	if err := d.system.codec.Unpack(m.Err); err != nil {
 		d.fetchLater(err)
 		return
 	}
@@ -168,14 +168,14 @@ func (*fetchAgain) toItself() {}
 // fetchLater schedules another receive. A failed receive may have locked nothing, and then no lock would
 // time out to announce the commands again.
 func (d *deviceActor) fetchLater(err error) {
-	node, entity := d.node, d.ref.String()
+	sys, entity := d.system, d.ref.String()
 	if !d.commands.failing {
-		node.logger.Warn("cannot fetch a device's cloud-to-device messages; trying again", "device", entity, "err", err)
+		sys.logger.Warn("cannot fetch a device's cloud-to-device messages; trying again", "device", entity, "err", err)
 	}
 	d.commands.failing = true
 	if !d.commands.retrying {
 		d.commands.retrying = true
-		time.AfterFunc(refetchDelay, func() { node.send(entity, &fetchAgain{}) })
+		time.AfterFunc(refetchDelay, func() { sys.send(entity, &fetchAgain{}) })
 	}
 }
 
@@ -200,12 +200,12 @@ func (d *deviceActor) commandSettled(m *commandSettled) {
 
 // SettleDelivery ends a delivery that was made to a session; done runs once, with
 // an error that wraps device.ErrLockLost when the lock is not in force for that session.
-func (n *Node) SettleDelivery(ref device.Ref, session, lock string, o device.Outcome, a device.Audit, done func(error)) {
+func (c *Connections) SettleDelivery(ref device.Ref, session, lock string, o device.Outcome, a device.Audit, done func(error)) {
 	h := append(devices.SettleHeaders(devices.ControlHeaders(ref, a), lock, o), partition.Header{Key: device.HeaderSession, Value: []byte(session)})
-	ctx, cancel := context.WithTimeout(n.ctx, registry.RequestTimeout)
-	n.Submit(ctx, device.KindSettle, ref.Device, nil, h, func(r partition.Reply) {
+	ctx, cancel := context.WithTimeout(c.system.ctx, registry.RequestTimeout)
+	c.system.registry.Submit(ctx, device.KindSettle, ref.Device, nil, h, func(r partition.Reply) {
 		cancel()
 		done(r.Err)
 	})
-	n.send(ref.String(), &commandSettled{session})
+	c.system.send(ref.String(), &commandSettled{session})
 }

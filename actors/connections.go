@@ -7,7 +7,6 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
-	"github.com/gemello/gemello/internal/invariants"
 )
 
 // Reasons that a device actor closes a session for.
@@ -62,7 +61,7 @@ type Attachment struct {
 
 // deliver gives a connection what its actor tells it. It is false when that can't reach the
 // client.
-func (c *connections) deliver(ref device.Ref, id string, m any) bool {
+func (c *Connections) deliver(ref device.Ref, id string, m any) bool {
 	client := c.get(ref, id)
 	if client == nil {
 		return false
@@ -88,7 +87,7 @@ func (c *connections) deliver(ref device.Ref, id string, m any) bool {
 	case *identityChanged:
 		go c.verify(ref, id, client)
 	case *recordAgain:
-		c.node.record(ref, id, client)
+		c.record(ref, id, client)
 	case *resumeAgain:
 		c.announceOne(ref, id)
 	}
@@ -102,21 +101,21 @@ const maxAttachTries = 10
 // Attach makes a connection the session of a device or module after its
 // credential has been verified against the identity; the errors are Check's,
 // ErrNotFound, ErrModuleNotFound, device.ErrUnavailable, device.ErrBusy or device.ErrDeviceLimit.
-func (n *Node) Attach(ctx context.Context, ref device.Ref, a Attachment) error {
-	if _, aside := n.SteppedAside(); aside {
+func (c *Connections) Attach(ctx context.Context, ref device.Ref, a Attachment) error {
+	if c.system.owners != nil && c.system.owners.HasSteppedAside() {
 		return errSteppedAside
 	}
-	n.connections.add(ref, &a)
-	b, err := n.attach(ctx, ref, &a)
+	c.add(ref, &a)
+	b, err := c.attach(ctx, ref, &a)
 	if err != nil {
-		n.connections.remove(ref, a.ID)
+		c.remove(ref, a.ID)
 		return err
 	}
 	if a.Begin != nil {
 		a.Begin(b)
 	}
-	recorded := n.record(ref, a.ID, a.Client)
-	if n.owners == nil && !b.Ends {
+	recorded := c.record(ref, a.ID, a.Client)
+	if c.system.owners == nil && !b.Ends {
 		return nil
 	}
 	select {
@@ -125,24 +124,24 @@ func (n *Node) Attach(ctx context.Context, ref device.Ref, a Attachment) error {
 		err = ctx.Err()
 	}
 	if err != nil {
-		n.Detach(ref, a.ID)
+		c.Detach(ref, a.ID)
 	}
 	return err
 }
 
-func (n *Node) attach(ctx context.Context, ref device.Ref, a *Attachment) (Beginning, error) {
+func (c *Connections) attach(ctx context.Context, ref device.Ref, a *Attachment) (Beginning, error) {
 	for range maxAttachTries {
-		info, err := n.lookup(ctx, ref)
+		info, err := c.system.lookup(ctx, ref)
 		if err != nil {
 			return Beginning{}, err
 		}
 		if err := a.Client.Check(&info.Identity); err != nil {
 			return Beginning{}, err
 		}
-		if err := n.connections.admit(ref, a.ID, info.Session); err != nil {
+		if err := c.admit(ref, a.ID, info.Session); err != nil {
 			return Beginning{}, err
 		}
-		r, err := ask[*attachReply](ctx, n, ref, &attach{
+		r, err := ask[*attachReply](ctx, c.system, ref, &attach{
 			Session: a.ID, ETag: info.Identity.ETag, Status: info.Identity.Status,
 			Expiry: a.Expiry, Clean: a.Clean, Commands: a.Commands,
 		})
@@ -150,52 +149,31 @@ func (n *Node) attach(ctx context.Context, ref device.Ref, a *Attachment) (Begin
 			return Beginning{}, err
 		}
 		if err != nil {
-			n.Detach(ref, a.ID) // the actor may have taken the session all the same
+			c.Detach(ref, a.ID) // the actor may have taken the session all the same
 			return Beginning{}, fmt.Errorf("cannot register the connection of device %s: %w", ref, err)
 		}
 		if !r.Outdated {
-			n.connections.change(ref, a.ID, func(s *sessionAt) {
+			c.change(ref, a.ID, func(s *sessionAt) {
 				s.attached = true
 				s.ETag, s.Status, s.Desired = info.Identity.ETag, info.Identity.Status, max(s.Desired, info.Desired)
 			})
-			return r.Beginning, n.codec.Unpack(r.Err)
+			return r.Beginning, c.system.codec.Unpack(r.Err)
 		}
 	}
 	return Beginning{}, fmt.Errorf("cannot register the connection of %s because the device's identity keeps changing; connect again%.0w", ref, device.ErrBusy)
 }
 
 // Detach ends a session; it does nothing when a newer one has taken its place.
-func (n *Node) Detach(ref device.Ref, session string) {
-	n.DetachWith(ref, session, nil)
+func (c *Connections) Detach(ref device.Ref, session string) {
+	c.DetachWith(ref, session, nil)
 }
 
 // DetachWith is Detach for a client that has said how many seconds its session
 // lives on, in place of what the attachment said; nil leaves that.
-func (n *Node) DetachWith(ref device.Ref, session string, expiry *uint32) {
-	n.connections.remove(ref, session)
-	n.send(ref.String(), &detach{session, n.now(), expiry})
+func (c *Connections) DetachWith(ref device.Ref, session string, expiry *uint32) {
+	c.remove(ref, session)
+	c.system.send(ref.String(), &detach{session, c.system.now(), expiry})
 }
 
-// ask sends a message to the actor of a device and returns its reply.
-func ask[R any](ctx context.Context, n *Node, ref device.Ref, m any) (r R, err error) {
-	answer, err := n.request(ctx, ref, m)
-	if err != nil {
-		return r, err
-	}
-	r, ok := n.sent(answer).(R)
-	if !ok {
-		return r, device.ErrUnavailable
-	}
-	return r, nil
-}
-
-// sent is a message as it comes out in another process; release builds do without the way
-// there and back.
-func (n *Node) sent(m any) any {
-	if !invariants.Enabled() {
-		return m
-	}
-	out, err := n.codec.Copy(m)
-	invariants.Check(err == nil, "cannot send a message to another node: %v", err)
-	return out
-}
+// errSteppedAside refuses a device's connection.
+var errSteppedAside = fmt.Errorf("this node cannot reach the rest of the cluster; connect to another node%.0w", device.ErrUnavailable)

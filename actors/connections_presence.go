@@ -46,35 +46,35 @@ func (r *presenceRetries) repeat(ctx context.Context, failures int, write func(d
 	return true
 }
 
-func (n *Node) repeatPresence(write func(done func(error))) {
-	if !n.presence.repeat(n.ctx, 1, write) {
-		n.CountRefused()
+func (c *Connections) repeatPresence(write func(done func(error))) {
+	if !c.presence.repeat(c.system.ctx, 1, write) {
+		c.system.registry.CountRefused()
 	}
 }
 
 // record has the record appended that a connection has begun, whose place in the log says
 // which of two connections of a device is newer. The channel receives the first attempt's outcome.
-func (n *Node) record(ref device.Ref, id string, client Client) <-chan error {
+func (c *Connections) record(ref device.Ref, id string, client Client) <-chan error {
 	first := make(chan error, 1)
-	n.recordOnce(ref, id, client, func(err error) {
+	c.recordOnce(ref, id, client, func(err error) {
 		first <- err
 		if err == nil {
 			return
 		}
-		n.repeatPresence(func(done func(error)) {
-			if n.connections.get(ref, id) == nil {
+		c.repeatPresence(func(done func(error)) {
+			if c.get(ref, id) == nil {
 				done(nil) // the client has left
 				return
 			}
-			n.recordOnce(ref, id, client, done)
+			c.recordOnce(ref, id, client, done)
 		})
 	})
 	return first
 }
 
-func (n *Node) recordOnce(ref device.Ref, id string, client Client, done func(error)) {
+func (c *Connections) recordOnce(ref device.Ref, id string, client Client, done func(error)) {
 	over := false
-	n.connections.change(ref, id, func(s *sessionAt) { over = s.closed })
+	c.change(ref, id, func(s *sessionAt) { over = s.closed })
 	recorder, records := client.(Recorder)
 	switch {
 	case over:
@@ -84,9 +84,9 @@ func (n *Node) recordOnce(ref device.Ref, id string, client Client, done func(er
 		done(nil)
 	default:
 		recorder.Record(func(offset int64, err error) {
-			if err == nil && n.owners != nil {
-				n.connections.change(ref, id, func(s *sessionAt) { s.Offset = offset })
-				n.send(ref.String(), &recorded{id, offset})
+			if err == nil && c.system.owners != nil {
+				c.change(ref, id, func(s *sessionAt) { s.Offset = offset })
+				c.system.send(ref.String(), &recorded{id, offset})
 			}
 			done(err)
 		})
@@ -95,11 +95,11 @@ func (n *Node) recordOnce(ref device.Ref, id string, client Client, done func(er
 
 // RecordDisconnect appends that a connection has ended, and repeats that until the log has the record.
 // The core ignores a record that arrives after the device has connected again.
-func (n *Node) RecordDisconnect(ctx context.Context, c registry.Connection) {
-	n.NotePresence(ctx, c, func(_ int64, err error) {
+func (c *Connections) RecordDisconnect(ctx context.Context, ended registry.Connection) {
+	c.system.registry.NotePresence(ctx, ended, func(_ int64, err error) {
 		if err != nil {
-			n.repeatPresence(func(done func(error)) {
-				n.NotePresence(n.ctx, c, func(_ int64, err error) { done(err) })
+			c.repeatPresence(func(done func(error)) {
+				c.system.registry.NotePresence(c.system.ctx, ended, func(_ int64, err error) { done(err) })
 			})
 		}
 	})

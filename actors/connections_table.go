@@ -10,14 +10,17 @@ import (
 	"github.com/gemello/gemello/internal/rowtable"
 )
 
-// connections are the clients that are connected to this process. Their device actors know
+// Connections are the clients that are connected to this process. Their device actors know
 // them by their session IDs alone, and may be in another process.
 //
 // Each connection is a row in the table of its device's partition, so the move of one partition does
 // not visit the connections of the others. The row's key is the session ID, and its text has the other
 // strings of a sessionAt. Rows move, so nothing outside this file keeps a pointer to a row.
-type connections struct {
-	node *Node
+type Connections struct {
+	system   *System
+	limit    func(connected int) int // see Options.DeviceLimit
+	presence presenceRetries
+	refusals deviceRefusals
 
 	mu          sync.Mutex // guards the following; only Options.DeviceLimit and the clock are called under it
 	byPartition map[int32]*rowtable.Table[connection]
@@ -60,25 +63,25 @@ func (k *connection) pack(s *sessionAt) (text string) {
 	return s.Ref.Device + textSeparator + s.Ref.Module + textSeparator + s.ETag
 }
 
-func (c *connections) ofPartitionLocked(p int32) *rowtable.Table[connection] {
+func (c *Connections) ofPartitionLocked(p int32) *rowtable.Table[connection] {
 	if c.byPartition[p] == nil {
 		c.byPartition[p] = new(rowtable.Table[connection])
 	}
 	return c.byPartition[p]
 }
 
-func (c *connections) tableLocked(ref device.Ref) *rowtable.Table[connection] {
-	return c.ofPartitionLocked(c.node.PartitionOf(ref.Device))
+func (c *Connections) tableLocked(ref device.Ref) *rowtable.Table[connection] {
+	return c.ofPartitionLocked(c.system.registry.PartitionOf(ref.Device))
 }
 
-func (c *connections) add(ref device.Ref, a *Attachment) {
+func (c *Connections) add(ref device.Ref, a *Attachment) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.tableLocked(ref).Put(a.ID, connection{client: a.Client, expiry: a.Expiry, commands: int32(a.Commands)}, "")
 }
 
 // get returns nil if the connection has ended.
-func (c *connections) get(ref device.Ref, id string) Client {
+func (c *Connections) get(ref device.Ref, id string) Client {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if k := c.tableLocked(ref).Get(id); k != nil {
@@ -87,7 +90,7 @@ func (c *connections) get(ref device.Ref, id string) Client {
 	return nil
 }
 
-func (c *connections) remove(ref device.Ref, id string) {
+func (c *Connections) remove(ref device.Ref, id string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	table := c.tableLocked(ref)
@@ -98,7 +101,7 @@ func (c *connections) remove(ref device.Ref, id string) {
 }
 
 // change lets f change what is known of a connection that is there.
-func (c *connections) change(ref device.Ref, id string, f func(*sessionAt)) {
+func (c *Connections) change(ref device.Ref, id string, f func(*sessionAt)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	table := c.tableLocked(ref)
@@ -111,8 +114,8 @@ func (c *connections) change(ref device.Ref, id string, f func(*sessionAt)) {
 	}
 }
 
-// count includes the connections that are still signing in.
-func (c *connections) count() (n int) {
+// ConnectionCount includes the connections that are still signing in.
+func (c *Connections) ConnectionCount() (n int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, table := range c.byPartition {
@@ -122,7 +125,7 @@ func (c *connections) count() (n int) {
 }
 
 // sessionIDs returns the IDs of a partition's connections that count toward the device limit.
-func (c *connections) sessionIDs(p int32) []string {
+func (c *Connections) sessionIDs(p int32) []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	table := c.ofPartitionLocked(p)
@@ -136,7 +139,7 @@ func (c *connections) sessionIDs(p int32) []string {
 }
 
 // describe returns the present state of those connections of a partition that are still open.
-func (c *connections) describe(p int32, ids []string) []sessionAt {
+func (c *Connections) describe(p int32, ids []string) []sessionAt {
 	sessions := make([]sessionAt, 0, len(ids))
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -149,10 +152,9 @@ func (c *connections) describe(p int32, ids []string) []sessionAt {
 }
 
 // Clients returns the clients that are connected to this node, and those that are signing in.
-func (n *Node) Clients() []Client {
-	c := &n.connections
-	all := make([]Client, 0, c.count())
-	for p := range n.Partitions() { // the lock is released in between, so that devices are not held up
+func (c *Connections) Clients() []Client {
+	all := make([]Client, 0, c.ConnectionCount())
+	for p := range c.system.registry.Partitions() { // the lock is released in between, so that devices are not held up
 		c.mu.Lock()
 		for _, k := range c.ofPartitionLocked(p).All() {
 			all = append(all, k.client)
@@ -162,8 +164,8 @@ func (n *Node) Clients() []Client {
 	return all
 }
 
-// closeAll closes the sessions of all devices, which then connect to another node.
-func (c *connections) closeAll() {
+// CloseConnections closes the sessions of all devices, which then connect to another node.
+func (c *Connections) CloseConnections() {
 	var open []Session
 	c.mu.Lock()
 	for _, table := range c.byPartition {

@@ -17,14 +17,14 @@ const (
 
 // verify closes a connection whose credential has become invalid. It runs after the identity has
 // changed.
-func (c *connections) verify(ref device.Ref, id string, client Client) {
-	reason := reasonToClose(c.node.ctx, func(ctx context.Context) error {
+func (c *Connections) verify(ref device.Ref, id string, client Client) {
+	reason := reasonToClose(c.system.ctx, func(ctx context.Context) error {
 		if c.get(ref, id) == nil {
 			return nil // the client has left
 		}
 		ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 		defer cancel()
-		info, err := c.node.lookup(ctx, ref)
+		info, err := c.system.lookup(ctx, ref)
 		switch {
 		case err == nil:
 			return client.Check(&info.Identity)
@@ -35,7 +35,7 @@ func (c *connections) verify(ref device.Ref, id string, client Client) {
 	})
 	if reason != "" {
 		client.Close(reason)
-		c.node.Detach(ref, id)
+		c.Detach(ref, id)
 	}
 }
 

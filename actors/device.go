@@ -20,7 +20,7 @@ const mailboxItems = 256
 // holds the live session; everything else can be read from the partition. Its fields are
 // owned by the goroutine that calls Receive.
 type deviceActor struct {
-	node     *Node
+	system   *System
 	ref      device.Ref
 	current  *attach            // nil: no client is connected
 	offset   int64              // of the record of the current connection; 0: not known
@@ -33,8 +33,9 @@ type deviceActor struct {
 	session  sessionState // without a generation: as the partition has it
 }
 
-func (n *Node) deviceProps(id string) *actor.Props {
-	return actor.PropsFromProducer(func() actor.Actor { return &deviceActor{node: n, ref: device.ParseRef(id)} },
+// Props returns how to start the actor of a device or module.
+func (sys *System) Props(id string) *actor.Props {
+	return actor.PropsFromProducer(func() actor.Actor { return &deviceActor{system: sys, ref: device.ParseRef(id)} },
 		actor.WithMailbox(BoundedMailbox(MailboxOptions{Items: mailboxItems})))
 }
 
@@ -57,7 +58,7 @@ func (d *deviceActor) Receive(ctx actor.Context) {
 	case *featureChange:
 		d.feature(m)
 	case *subscriptionsChanged:
-		ctx.Respond(&reply{Err: d.node.codec.Pack(d.subscriptionsChanged(m))})
+		ctx.Respond(&reply{Err: d.system.codec.Pack(d.subscriptionsChanged(m))})
 	case *subscriptionsUnknown:
 		d.subscriptionsUnknown(m)
 	case *invoke:
@@ -91,7 +92,7 @@ func (d *deviceActor) Receive(ctx actor.Context) {
 	case *actor.Stopping:
 		d.methods.stop()
 		// The client of a partition that has moved goes on with the new owner.
-		if d.current != nil && d.node.has(d.ref) {
+		if d.current != nil && d.system.has(d.ref) {
 			d.tell(&closeSession{ClosedTakenOver})
 		}
 	}
@@ -99,7 +100,7 @@ func (d *deviceActor) Receive(ctx actor.Context) {
 
 // tell sends a message to the gateway of the current session. It is false when the client
 // can't be reached.
-func (d *deviceActor) tell(m any) bool { return d.node.tellSession(d.ref, d.current.Session, m) }
+func (d *deviceActor) tell(m any) bool { return d.system.tellSession(d.ref, d.current.Session, m) }
 
 // attach makes the connection the session; the one before it is closed (azure-iot-wire
 // 2.1). The gateway has verified the credential against the identity; if that has changed
@@ -107,9 +108,9 @@ func (d *deviceActor) tell(m any) bool { return d.node.tellSession(d.ref, d.curr
 func (d *deviceActor) attach(m *attach) *attachReply {
 	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
 	defer cancel()
-	info, err := d.node.lookup(ctx, d.ref)
+	info, err := d.system.lookup(ctx, d.ref)
 	if err != nil {
-		return &attachReply{Err: d.node.codec.Pack(err)}
+		return &attachReply{Err: d.system.codec.Pack(err)}
 	}
 	if info.Identity.ETag != m.ETag || info.Identity.Status != m.Status {
 		return &attachReply{Outdated: true}
@@ -141,15 +142,15 @@ func (d *deviceActor) notice(m partition.Notice) {
 	}
 }
 
-func (n *Node) lookup(ctx context.Context, ref device.Ref) (deviceInfo, error) {
-	return registry.ReadDevice(ctx, n.Registry, ref.Device, getDeviceInfo{ref})
+func (sys *System) lookup(ctx context.Context, ref device.Ref) (deviceInfo, error) {
+	return registry.ReadDevice(ctx, sys.registry, ref.Device, getDeviceInfo{ref})
 }
 
 // SealedIdentity reads an identity with its keys sealed, to verify a credential that comes
 // without a session; ErrNotFound or ErrModuleNotFound. A module's has the status of its
 // device, which decides whether it may connect.
-func (n *Node) SealedIdentity(ctx context.Context, ref device.Ref) (*device.Identity, error) {
-	info, err := n.lookup(ctx, ref)
+func (c *Caller) SealedIdentity(ctx context.Context, ref device.Ref) (*device.Identity, error) {
+	info, err := c.system.lookup(ctx, ref)
 	if err != nil {
 		return nil, err
 	}

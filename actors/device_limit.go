@@ -1,8 +1,6 @@
 package actors
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"sync/atomic"
 	"time"
@@ -28,26 +26,26 @@ type deviceRefusals struct {
 	last  atomic.Pointer[time.Time]
 }
 
-func (n *Node) registerDeviceLimit() {
-	f := promauto.With(n.options.Registerer)
-	n.refusals.total = f.NewCounter(prometheus.CounterOpts{
+func (c *Connections) registerDeviceLimit(r prometheus.Registerer) {
+	f := promauto.With(r)
+	c.refusals.total = f.NewCounter(prometheus.CounterOpts{
 		Name: "gemello_memory_devices_refused_total", Help: "Attempts of devices and modules to connect that were refused because this node had no memory for more devices.",
 	})
 	f.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "gemello_memory_devices", Help: "Devices and modules that are connected to this node. Each device on a shared AMQP connection counts.",
-	}, func() float64 { return float64(n.DeviceLoad().Connected) })
+	}, func() float64 { return float64(c.DeviceLoad().Connected) })
 	f.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "gemello_memory_device_limit", Help: "Maximum number of connected devices and modules that this node has memory for. The limit drops if memory fills up earlier.",
-	}, func() float64 { return float64(n.DeviceLoad().Limit) })
+	}, func() float64 { return float64(c.DeviceLoad().Limit) })
 }
 
 // DeviceLoad returns how close this node is to its device limit.
-func (n *Node) DeviceLoad() DeviceLoad {
-	n.connections.mu.Lock()
-	load := DeviceLoad{Connected: n.connections.admitted}
-	n.connections.mu.Unlock()
-	load.Limit = n.options.DeviceLimit(load.Connected)
-	if last := n.refusals.last.Load(); last != nil {
+func (c *Connections) DeviceLoad() DeviceLoad {
+	c.mu.Lock()
+	load := DeviceLoad{Connected: c.admitted}
+	c.mu.Unlock()
+	load.Limit = c.limit(load.Connected)
+	if last := c.refusals.last.Load(); last != nil {
 		load.LastRefusal = *last
 	}
 	return load
@@ -56,7 +54,7 @@ func (n *Node) DeviceLoad() DeviceLoad {
 // admit counts a connection toward the device limit, or refuses it. previous is the device's newest
 // session. A device may replace that session even on a full node, because a broken connection would
 // otherwise lock its own device out until the connection times out.
-func (c *connections) admit(ref device.Ref, id, previous string) error {
+func (c *Connections) admit(ref device.Ref, id, previous string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	table := c.tableLocked(ref)
@@ -64,27 +62,18 @@ func (c *connections) admit(ref device.Ref, id, previous string) error {
 	if k == nil || k.admitted {
 		return nil
 	}
-	if limit := c.node.options.DeviceLimit(c.admitted); c.admitted >= limit && table.Get(previous) == nil {
-		return c.node.refuseDevice(fmt.Sprintf("node %s has reached its limit of %d connected devices", c.node.options.Node, limit))
+	if limit := c.limit(c.admitted); c.admitted >= limit && table.Get(previous) == nil {
+		return c.refuseDevice(fmt.Sprintf("node %s has reached its limit of %d connected devices", c.system.node, limit))
 	}
 	k.admitted = true
 	c.admitted++
 	return nil
 }
 
-// requestHere sends a request to an actor of this node, and returns the reply.
-func (n *Node) requestHere(ctx context.Context, entity string, m any) (any, error) {
-	answer, err := n.cluster.Request(ctx, entity, m)
-	if _, connects := m.(*attach); connects && err != nil && errors.As(err, new(interface{ Full() bool })) {
-		return nil, n.refuseDevice(fmt.Sprintf("the partitions of node %s have too many connected devices", n.options.Node))
-	}
-	return answer, err
-}
-
 // refuseDevice counts a refusal and returns its error.
-func (n *Node) refuseDevice(cause string) error {
-	now := n.now()
-	n.refusals.total.Inc()
-	n.refusals.last.Store(&now)
+func (c *Connections) refuseDevice(cause string) error {
+	now := c.system.now()
+	c.refusals.total.Inc()
+	c.refusals.last.Store(&now)
 	return fmt.Errorf("%w: %s", device.ErrDeviceLimit, cause)
 }

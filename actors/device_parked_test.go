@@ -23,7 +23,7 @@ func TestAParkedActorKeepsAllOfItsState(t *testing.T) {
 		}
 	}
 	for field, value := range reflect.ValueOf(full).Fields() {
-		if name := field.Name; value.IsZero() && name != "node" && name != "ref" && name != "methods" {
+		if name := field.Name; value.IsZero() && name != "system" && name != "ref" && name != "methods" {
 			t.Errorf("add the field %s to parkedState.actor and to this test", name)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 
+	"github.com/gemello/gemello/actors/wire"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/query"
 )
@@ -28,9 +29,22 @@ func (n *Node) Warm(p int32) bool { return n.group.Warm(p) }
 // Linked says what the link to another process does when it is made or breaks.
 func (n *Node) Linked(process string, up bool) { n.linked(process, up) }
 
+// tellActor sends a device's actor the message with a name and fields, as another process would.
+func (n *Node) tellActor(ref device.Ref, name string, fields map[string]any) {
+	codec, err := wire.New(nil, wire.Of[map[string]any](name))
+	if err != nil {
+		panic(err)
+	}
+	message, err := codec.Encode(fields)
+	if err != nil {
+		panic(err)
+	}
+	n.devices.TellActor(&ToActor{Entity: ref.String(), Message: message})
+}
+
 // FailFetch tells a device's actor that its request for commands has failed.
 func (n *Node) FailFetch(ref device.Ref, session string) {
-	n.send(ref.String(), &commandsReceived{Session: session, Err: n.codec.Pack(device.ErrBusy)})
+	n.tellActor(ref, "device.commands", map[string]any{"Session": session, "Err": n.codec.Pack(device.ErrBusy)})
 }
 
 // IsResume reports whether a message asks a device's actor to resume a session.
@@ -43,12 +57,12 @@ func IsResume(m any) bool {
 // true, the announcement comes after the owner has stopped waiting for sessions.
 func (n *Node) ResumeAsNewOwner(ctx context.Context, ref device.Ref, session string, late bool) error {
 	p := n.PartitionOf(ref.Device)
-	n.send(ref.String(), &detach{Session: session, At: n.now()})
+	n.tellActor(ref, "device.detach", map[string]any{"Session": session, "At": n.now()})
 	if !late {
-		n.owners.gather(p)
+		n.devices.Gather(p)
 	}
-	return n.connections.tellAll(ctx, p)
+	return n.SendSessions(ctx, p)
 }
 
 // IsGathering reports whether the owner of a partition still waits for sessions.
-func (n *Node) IsGathering(p int32) bool { return n.owners.isGathering(p) }
+func (n *Node) IsGathering(p int32) bool { return n.devices.IsGathering(p) }

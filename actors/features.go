@@ -1,9 +1,6 @@
 package actors
 
 import (
-	"errors"
-	"time"
-
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/internal/mqtttopic"
@@ -40,52 +37,21 @@ func (d *deviceActor) endSession() {
 	d.current = nil
 	d.features, d.filters = [featureCount]bool{}, nil
 	d.commands = commandFlow{}
-	d.session.disconnectedAt = d.node.now()
+	d.session.disconnectedAt = d.system.now()
 	d.methods.sessionEnded()
 }
 
 // Ready tells the device's actor what the session's client has subscribed to. It
 // does not block.
-func (n *Node) Ready(ref device.Ref, session string, f ingest.Feature, on bool) {
+func (c *Connections) Ready(ref device.Ref, session string, f ingest.Feature, on bool) {
 	change := 0
 	var filters *mqtttopic.Set
-	n.connections.change(ref, session, func(s *sessionAt) {
+	c.change(ref, session, func(s *sessionAt) {
 		if f < featureCount {
 			s.Features[f] = on
 		}
 		s.Changes++
 		change, filters = s.Changes, s.Filters
 	})
-	n.send(ref.String(), &featureChange{session, f, on, change, filters})
-}
-
-// Messages that must not get lost are sent again while a mailbox is full.
-const (
-	resendDelay = 20 * time.Millisecond
-	maxResends  = 100
-)
-
-// ownMessage is one that an actor sends to itself: it never leaves the process.
-type ownMessage interface{ toItself() }
-
-// sendHere sends a message to the actor of an entity in this process, again and again while
-// its mailbox is full. tries is how often that was done already.
-func (n *Node) sendHere(entity string, msg any, tries int) {
-	if _, own := msg.(ownMessage); !own {
-		msg = n.sent(msg)
-	}
-	err := n.cluster.Send(entity, msg)
-	switch {
-	case err == nil:
-	case isBusy(err) && tries < maxResends:
-		time.AfterFunc(resendDelay, func() { n.sendHere(entity, msg, tries+1) })
-	default:
-		n.CountRefused()
-	}
-}
-
-// isBusy recognises a full queue, whichever package declares the error.
-func isBusy(err error) bool {
-	var b interface{ Busy() bool }
-	return errors.As(err, &b) && b.Busy()
+	c.system.send(ref.String(), &featureChange{session, f, on, change, filters})
 }

@@ -1,6 +1,7 @@
 package actors
 
 import (
+	"sync"
 	"time"
 
 	"github.com/gemello/gemello/actors/partition"
@@ -17,68 +18,81 @@ type gathering struct {
 	count int // of held
 }
 
-// gather begins with a partition that this process takes.
-func (o *owners) gather(p int32) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	o.sessions[p] = &gathering{since: o.node.now(), told: map[string]bool{}, held: map[string][]partition.Notice{}}
+// gatherings are those of the partitions that this process has taken lately.
+type gatherings struct {
+	mu sync.Mutex // guards the map and its values; only the clock is called under it
+	of map[int32]*gathering
+}
+
+// StopGathering ends the gathering of a partition that this process has left.
+func (sys *System) StopGathering(p int32) {
+	sys.gatherings.mu.Lock()
+	defer sys.gatherings.mu.Unlock()
+	delete(sys.gatherings.of, p)
+}
+
+// Gather begins with a partition that this process takes.
+func (sys *System) Gather(p int32) {
+	sys.gatherings.mu.Lock()
+	defer sys.gatherings.mu.Unlock()
+	sys.gatherings.of[p] = &gathering{since: sys.now(), told: map[string]bool{}, held: map[string][]partition.Notice{}}
 }
 
 // gathered notes that a process has told a batch of its sessions, which may be the last.
-func (o *owners) gathered(p int32, process string, last bool) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if g := o.sessions[p]; g != nil && last {
+func (sys *System) gathered(p int32, process string, last bool) {
+	sys.gatherings.mu.Lock()
+	defer sys.gatherings.mu.Unlock()
+	if g := sys.gatherings.of[p]; g != nil && last {
 		g.told[process] = true
 	} else if g != nil {
-		g.since = o.node.now()
+		g.since = sys.now()
 	}
 }
 
-// endGatherings ends those that have heard from all members, or waited long enough.
-func (o *owners) endGatherings() {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	for p, g := range o.sessions {
+// EndGatherings ends those that have heard from all members, or waited long enough.
+func (sys *System) EndGatherings(processes []string) {
+	sys.gatherings.mu.Lock()
+	defer sys.gatherings.mu.Unlock()
+	for p, g := range sys.gatherings.of {
 		all := true
-		for _, m := range o.members {
-			all = all && (g.told[m.Process] || o.table.HasSteppedAside(m.Process))
+		for _, process := range processes {
+			all = all && g.told[process]
 		}
-		if all || o.node.now().Sub(g.since) > gatherWithin {
-			delete(o.sessions, p)
+		if all || sys.now().Sub(g.since) > gatherWithin {
+			delete(sys.gatherings.of, p)
 		}
 	}
 }
 
-// isGathering reports whether a device may be connected to a process that has not said so.
-func (o *owners) isGathering(p int32) bool {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.sessions[p] != nil
+// IsGathering reports whether a device may be connected to a process that has not said so.
+func (sys *System) IsGathering(p int32) bool {
+	sys.gatherings.mu.Lock()
+	defer sys.gatherings.mu.Unlock()
+	return sys.gatherings.of[p] != nil
 }
 
 // hold keeps a change of desired properties for a session that is not known yet.
-func (o *owners) hold(n partition.Notice) {
-	if n.Kind != partition.NoticeDesired {
+func (sys *System) hold(notice partition.Notice) {
+	if notice.Kind != partition.NoticeDesired {
 		return
 	}
-	p := o.node.PartitionOf(n.Ref.Device)
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	g := o.sessions[p]
+	p := sys.registry.PartitionOf(notice.Ref.Device)
+	sys.gatherings.mu.Lock()
+	defer sys.gatherings.mu.Unlock()
+	g := sys.gatherings.of[p]
 	if g == nil || g.count == maxHeld {
 		return
 	}
-	key := n.Ref.String()
-	g.held[key] = append(g.held[key], n)
+	key := notice.Ref.String()
+	g.held[key] = append(g.held[key], notice)
 	g.count++
 }
 
 // held returns the changes that were kept for a device or module.
-func (o *owners) held(p int32, ref device.Ref) []partition.Notice {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if g := o.sessions[p]; g != nil {
+func (sys *System) held(p int32, ref device.Ref) []partition.Notice {
+	sys.gatherings.mu.Lock()
+	defer sys.gatherings.mu.Unlock()
+	if g := sys.gatherings.of[p]; g != nil {
 		return g.held[ref.String()]
 	}
 	return nil

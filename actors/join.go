@@ -56,8 +56,8 @@ func (n *Node) members() func() int {
 	return func() int { return len(n.peers.View().Members) }
 }
 
-// live reports whether a process is a member.
-func (o *owners) live(process string) bool {
+// Live reports whether a process is a member.
+func (o *owners) Live(process string) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.table.Live(process)

@@ -1,23 +1,18 @@
 package actors
 
 import (
-	"slices"
 	"time"
 
-	"github.com/gemello/gemello/actors/fleet"
 	"github.com/gemello/gemello/actors/partition/devices"
-	"github.com/gemello/gemello/actors/queries"
 	"github.com/gemello/gemello/actors/registry"
-	"github.com/gemello/gemello/actors/routing"
-	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/actors/wire"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/internal/mqtttopic"
 )
 
-// messages are the types that the parts of nodes send each other.
-func messages() []wire.Type {
+// Messages returns the types that device actors, connections and callers send each other.
+func Messages() []wire.Type {
 	return []wire.Type{
 		wire.Of[*attach]("device.attach"),
 		wire.Of[*attachReply]("device.attach.reply"),
@@ -44,23 +39,31 @@ func messages() []wire.Type {
 		wire.Of[*methodRequest]("session.method"),
 		wire.Of[*ingest.TopicRequest]("session.topic-request"),
 		wire.Of[*ingest.Command]("session.command"),
+
+		wire.Of[*ToActor]("peer.actor"),
+		wire.Of[*ToSession]("peer.session"),
+		wire.Of[*Announcement]("peer.sessions"),
 	}
 }
 
-// requests are the types of the requests that nodes send to cores of devices.
-func requests() []registry.RequestType {
-	own := []registry.RequestType{registry.RequestOf[getDeviceInfo]("device.info"), registry.RequestOf[getConnected]("device.connected")}
-	return slices.Concat(own, registry.Requests(), fleet.Requests(), queries.Requests(), routing.Requests())
+// Requests returns the types of this package's requests to the devices cores.
+func Requests() []registry.RequestType {
+	return []registry.RequestType{registry.RequestOf[getDeviceInfo]("device.info"), registry.RequestOf[getConnected]("device.connected")}
 }
 
-// newCodec returns the codec for all that nodes send each other.
-func newCodec() (*wire.Codec, error) {
-	types := slices.Concat(messages(), peerMessages(), registry.Messages(), queries.Messages(), routing.Messages(), streams.Messages())
-	for _, q := range requests() {
-		types = append(types, q.Type)
+// The envelopes of messages to another process.
+type (
+	// ToActor is a message for the actor of a device or module.
+	ToActor struct {
+		Entity  string
+		Message []byte
 	}
-	return wire.New(registry.Errors(), types...)
-}
+	// ToSession is a message of an actor for the client of a session.
+	ToSession struct {
+		Entity, Session string
+		Message         []byte
+	}
+)
 
 // What a gateway tells the actor of a device or module. Session is the id of the
 // connection; an actor ignores those that are not the current one.

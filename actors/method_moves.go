@@ -56,3 +56,7 @@ func (u *methodsUnderWay) mayMove(p int32, now time.Time) error {
 	}
 	return fmt.Errorf("cannot move partition %d to another node while its devices have %d direct method calls in progress; the partition can move when the calls have finished%.0w", p, u.calls[p], device.ErrBusy)
 }
+
+// MayMove returns an error that wraps device.ErrBusy while the planned move of a partition has to wait for
+// method calls.
+func (sys *System) MayMove(p int32) error { return sys.underWay.mayMove(p, sys.now()) }

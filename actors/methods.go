@@ -67,21 +67,21 @@ type methodQueue struct {
 // when it may, and is refused otherwise.
 func (d *deviceActor) invoke(ctx actor.Context, m *invoke) {
 	sender, root := ctx.Sender(), ctx.ActorSystem().Root
-	c := &methodCall{MethodCall: m.Call, rid: d.node.nextRID(), began: d.node.now(), reply: func(r methodEnd) {
-		root.Send(sender, &invoked{Status: r.status, Payload: r.payload, Err: d.node.codec.Pack(r.err), Stalled: r.stalled})
+	c := &methodCall{MethodCall: m.Call, rid: d.system.nextRID(), began: d.system.now(), reply: func(r methodEnd) {
+		root.Send(sender, &invoked{Status: r.status, Payload: r.payload, Err: d.system.codec.Pack(r.err), Stalled: r.stalled})
 	}}
 	q := &d.methods
 	if len(q.calls) >= methodsPerDevice {
 		c.reply(methodEnd{err: fmt.Errorf("%w: device %s already has %d direct method calls in progress; wait for a call to finish", device.ErrBusy, d.ref, methodsPerDevice)})
 		return
 	}
-	p := d.node.PartitionOf(d.ref.Device)
-	if !d.node.MayAnswer(p) {
+	p := d.system.registry.PartitionOf(d.ref.Device)
+	if !d.system.registry.MayAnswer(p) {
 		c.reply(methodEnd{stalled: true, err: fmt.Errorf("%w: the direct method was not sent because the node that serves the device (partition %d) cannot write to the event log", device.ErrUnavailable, p)})
 		return
 	}
 	if d.sendMethod(c) {
-		d.node.underWay.begin(p, c)
+		d.system.underWay.begin(p, c)
 		q.add(c)
 		return
 	}
@@ -89,14 +89,14 @@ func (d *deviceActor) invoke(ctx actor.Context, m *invoke) {
 	if d.awaitsTurn(c) {
 		wait += c.ResponseTimeout / 2
 	}
-	if d.node.owners != nil && d.node.owners.isGathering(d.node.PartitionOf(d.ref.Device)) {
+	if d.system.owners != nil && d.system.IsGathering(d.system.registry.PartitionOf(d.ref.Device)) {
 		wait = max(wait, gatherWithin) // it may be connected, and this process doesn't know yet
 	}
 	if wait <= 0 {
 		c.reply(methodEnd{err: d.whyNotCallable(c)})
 		return
 	}
-	d.node.underWay.begin(p, c)
+	d.system.underWay.begin(p, c)
 	q.add(c)
 	q.waiting = append(q.waiting, c)
 	d.startTimer(c, wait)
@@ -135,7 +135,7 @@ func (d *deviceActor) sendMethod(c *methodCall) bool {
 		return false
 	}
 	c.sent, c.Payload = true, nil
-	d.startTimer(c, c.timeToRespond(d.node.now()))
+	d.startTimer(c, c.timeToRespond(d.system.now()))
 	return true
 }
 
@@ -144,8 +144,8 @@ func (d *deviceActor) startTimer(c *methodCall, after time.Duration) {
 	if c.timer != nil {
 		c.timer.Stop()
 	}
-	node, id, timeout := d.node, d.ref.String(), &methodTimeout{c.rid, c.sent}
-	c.timer = time.AfterFunc(after, func() { node.send(id, timeout) })
+	sys, id, timeout := d.system, d.ref.String(), &methodTimeout{c.rid, c.sent}
+	c.timer = time.AfterFunc(after, func() { sys.send(id, timeout) })
 }
 
 // sendWaiting sends what has waited for the client to subscribe, or for its turn.
@@ -158,7 +158,7 @@ func (d *deviceActor) sendWaiting() {
 func (d *deviceActor) methodAnswered(m *methodAnswer) {
 	c := d.methods.calls[m.RID]
 	if c == nil || !c.sent {
-		d.node.metrics.dropped.WithLabelValues("late").Inc()
+		d.system.metrics.dropped.WithLabelValues("late").Inc()
 		return
 	}
 	d.endCall(c, methodEnd{status: m.Status, payload: m.Payload})
@@ -223,17 +223,17 @@ func (q *methodQueue) stop() {
 
 // Callable reports whether a call of a method would be sent at once, on an MQTT topic unless topic is
 // empty. The error is device.ErrNotFound, ErrModuleNotFound, or that of asking.
-func (n *Node) Callable(ctx context.Context, ref device.Ref, topic string) (bool, error) {
+func (c *Caller) Callable(ctx context.Context, ref device.Ref, topic string) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, registry.RequestTimeout)
 	defer cancel()
-	r, err := ask[*callableReply](ctx, n, ref, &callable{topic})
+	r, err := ask[*callableReply](ctx, c.system, ref, &callable{topic})
 	if err != nil {
 		return false, fmt.Errorf("%w: %w", device.ErrUnavailable, err)
 	}
 	if r.Yes {
 		return true, nil
 	}
-	_, err = n.SealedIdentity(ctx, ref)
+	_, err = c.SealedIdentity(ctx, ref)
 	return false, err
 }
 
@@ -241,71 +241,71 @@ func (n *Node) Callable(ctx context.Context, ref device.Ref, topic string) (bool
 // those of MethodCall.Check, device.ErrNotFound, ErrNotOnline, ErrConnection,
 // ErrNoAnswer, ErrBadAnswer, or device.ErrBusy and device.ErrUnavailable. When ctx ends first
 // the device may have run the method all the same.
-func (n *Node) InvokeMethod(ctx context.Context, ref device.Ref, c device.MethodCall) (device.MethodResult, error) {
-	start := n.now()
-	n.metrics.inFlight.Inc()
-	r, err := n.invokeMethod(ctx, ref, c)
-	n.metrics.inFlight.Dec()
-	n.metrics.calls.WithLabelValues(methodResult(err)).Inc()
+func (c *Caller) InvokeMethod(ctx context.Context, ref device.Ref, call device.MethodCall) (device.MethodResult, error) {
+	start := c.system.now()
+	c.system.metrics.inFlight.Inc()
+	r, err := c.invokeMethod(ctx, ref, call)
+	c.system.metrics.inFlight.Dec()
+	c.system.metrics.calls.WithLabelValues(methodResult(err)).Inc()
 	if err != nil {
 		return device.MethodResult{}, fmt.Errorf("the direct method call to device %s failed: %w", ref, err)
 	}
-	n.metrics.seconds.Observe(n.now().Sub(start).Seconds())
+	c.system.metrics.seconds.Observe(c.system.now().Sub(start).Seconds())
 	return r, nil
 }
 
-func (n *Node) invokeMethod(ctx context.Context, ref device.Ref, c device.MethodCall) (device.MethodResult, error) {
+func (c *Caller) invokeMethod(ctx context.Context, ref device.Ref, call device.MethodCall) (device.MethodResult, error) {
 	none := device.MethodResult{}
-	if err := c.Check(); err != nil {
+	if err := call.Check(); err != nil {
 		return none, err
 	}
-	if c.Topic != "" {
-		if err := n.TopicsReady(); err != nil {
+	if call.Topic != "" {
+		if err := c.topicsReady(); err != nil {
 			return none, err
 		}
 	}
-	if err := n.CheckCall(ctx, ref, "", false); err != nil {
+	if err := c.CheckCall(ctx, ref, "", false); err != nil {
 		return none, err
 	}
-	memory, err := n.methodBytes.Take(share.FromContext(ctx), int64(len(c.Payload)+methodOverhead))
+	memory, err := c.methodBytes.Take(share.FromContext(ctx), int64(len(call.Payload)+methodOverhead))
 	if err != nil {
 		return none, fmt.Errorf("%w: %w", device.ErrBusy, err)
 	}
 	defer memory.Release()
-	if c.ConnectTimeout > 0 {
+	if call.ConnectTimeout > 0 {
 		// Nobody waits for a device that does not exist.
-		if _, err := n.SealedIdentity(ctx, ref); err != nil {
+		if _, err := c.SealedIdentity(ctx, ref); err != nil {
 			return none, err
 		}
 	}
-	r, err := n.askToInvoke(ctx, ref, c)
+	r, err := c.askToInvoke(ctx, ref, call)
 	if err == nil && r.Stalled {
-		r, err = n.invokeAfterStall(ctx, ref, c, r)
+		r, err = c.invokeAfterStall(ctx, ref, call, r)
 	}
 	if err != nil {
 		return none, err
 	}
-	failed := n.codec.Unpack(r.Err)
-	if errors.Is(failed, device.ErrNotOnline) && c.ConnectTimeout <= 0 {
-		if _, err := n.SealedIdentity(ctx, ref); err != nil {
+	failed := c.system.codec.Unpack(r.Err)
+	if errors.Is(failed, device.ErrNotOnline) && call.ConnectTimeout <= 0 {
+		if _, err := c.SealedIdentity(ctx, ref); err != nil {
 			return none, err
 		}
 	}
 	if failed != nil {
 		return none, failed
 	}
-	if c.Topic != "" && len(r.Payload) <= device.MaxMethodPayload {
+	if call.Topic != "" && len(r.Payload) <= device.MaxMethodPayload {
 		r.Payload = device.TopicResponse(r.Payload)
 	}
 	return device.ReadMethodResult(r.Status, r.Payload)
 }
 
 // askToInvoke hands a call to the device's actor and waits for the end of the call.
-func (n *Node) askToInvoke(ctx context.Context, ref device.Ref, c device.MethodCall) (*invoked, error) {
+func (c *Caller) askToInvoke(ctx context.Context, ref device.Ref, call device.MethodCall) (*invoked, error) {
 	// The actor keeps the time; this is for the case that its messages are lost.
-	limit, cancel := context.WithTimeout(ctx, c.ConnectTimeout+c.ResponseTimeout+methodGrace)
+	limit, cancel := context.WithTimeout(ctx, call.ConnectTimeout+call.ResponseTimeout+methodGrace)
 	defer cancel()
-	r, err := ask[*invoked](limit, n, ref, &invoke{c})
+	r, err := ask[*invoked](limit, c.system, ref, &invoke{call})
 	switch {
 	case err == nil:
 		return r, nil
@@ -327,19 +327,19 @@ const stallPause = 50 * time.Millisecond
 //
 // The caller waits, not the actor, because the partition may move meanwhile and the call must
 // then go to the new owner. A refused call never reached the device, so no method runs twice.
-func (n *Node) invokeAfterStall(ctx context.Context, ref device.Ref, c device.MethodCall, r *invoked) (*invoked, error) {
-	wait, cancel := context.WithTimeout(ctx, moveWithin)
+func (c *Caller) invokeAfterStall(ctx context.Context, ref device.Ref, call device.MethodCall, r *invoked) (*invoked, error) {
+	wait, cancel := context.WithTimeout(ctx, c.system.moveWithin)
 	defer cancel()
 	for r.Stalled && pause.For(wait, stallPause) {
 		// A core answers reads only while its commits are recent, so this read returns after the next one.
-		_, err := n.SealedIdentity(wait, ref)
+		_, err := c.SealedIdentity(wait, ref)
 		if errors.Is(err, device.ErrNotFound) || errors.Is(err, device.ErrModuleNotFound) {
 			return nil, err
 		}
 		if err != nil {
 			continue
 		}
-		if r, err = n.askToInvoke(ctx, ref, c); err != nil {
+		if r, err = c.askToInvoke(ctx, ref, call); err != nil {
 			return nil, err
 		}
 	}
@@ -349,24 +349,24 @@ func (n *Node) invokeAfterStall(ctx context.Context, ref device.Ref, c device.Me
 	return r, nil
 }
 
-// maxMethodTime is the longest that a call of a method may take.
-const maxMethodTime = device.MaxConnectTimeout + device.MaxResponseTimeout + methodGrace
+// MaxMethodTime is the longest that a call of a method may take.
+const MaxMethodTime = device.MaxConnectTimeout + device.MaxResponseTimeout + methodGrace
 
 // methodGrace is how much later than the device actor its caller gives up.
 const methodGrace = 5 * time.Second
 
 // MethodResponse is a device's answer to a method.
-func (n *Node) MethodResponse(ref device.Ref, rid string, status int, payload []byte) {
+func (c *Connections) MethodResponse(ref device.Ref, rid string, status int, payload []byte) {
 	if len(payload) > device.MaxMethodPayload {
 		payload = payload[:device.MaxMethodPayload+1] // enough to be refused
 	}
-	n.send(ref.String(), &methodAnswer{rid, status, payload})
+	c.system.send(ref.String(), &methodAnswer{rid, status, payload})
 }
 
 // nextRID makes the id of a call, which no earlier call of this or another life
 // of a node is likely to have had: a device may answer after a restart.
-func (n *Node) nextRID() string {
-	return strconv.FormatUint(n.methodBase+n.methodSeq.Add(1), 36)
+func (sys *System) nextRID() string {
+	return strconv.FormatUint(sys.methodBase+sys.methodSeq.Add(1), 36)
 }
 
 // methodResult is the label of a call's end.

@@ -2,8 +2,6 @@ package actors
 
 import (
 	"context"
-	"crypto/rand"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -27,8 +25,6 @@ import (
 	"github.com/gemello/gemello/actors/twinfeed"
 	"github.com/gemello/gemello/actors/wire"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/internal/rowtable"
-	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -36,6 +32,8 @@ import (
 // for concurrent use. All fields but the counters are set by Start.
 type Node struct {
 	*registry.Registry
+	*Connections
+	*Caller
 	*queries.Queries
 	*queries.Indexer
 	*queries.Live
@@ -50,7 +48,6 @@ type Node struct {
 	log         *eventlog.Log
 	topics      eventlog.TopicNames
 	logger      *slog.Logger
-	metrics     *methodMetrics
 	group       *host.Group
 	twins       *twinfeed.Keeper
 	appender    *eventlog.Appender
@@ -58,9 +55,7 @@ type Node struct {
 	outages     *outages.Watch
 	life        string // this process among those of the same node name
 	cluster     Cluster
-	connections connections
-	presence    presenceRetries
-	refusals    deviceRefusals
+	devices     *System
 	codec       *wire.Codec
 	peers       Peers   // nil: there are no other processes
 	owners      *owners // nil as well then
@@ -74,11 +69,7 @@ type Node struct {
 	reporter    atomic.Pointer[Reporter]
 	endUplinks  atomic.Pointer[EndUplinks]
 
-	methodBase  uint64        // a random start for the ids of method calls
-	methodSeq   atomic.Uint64 // calls so far
-	methodBytes *share.Pool   // of the payloads of calls in flight
-	underWay    methodsUnderWay
-	replyWaits  atomic.Int64 // messages with answers that wait for their link
+	replyWaits atomic.Int64 // messages with answers that wait for their link
 
 	ctx       context.Context // ends when hosts must stop
 	cancel    context.CancelFunc
@@ -88,7 +79,6 @@ type Node struct {
 
 	stopAdvertising context.CancelFunc // keeps a node that resigns off the roster; nil without peers
 
-	sensors atomic.Pointer[Sensors]
 }
 
 // Start prepares the hub's topics and settings and starts all cores; adopt
@@ -97,18 +87,12 @@ func Start(ctx context.Context, o Options, adopt bool) (*Node, error) {
 	o = o.EnsureDefaults()
 	n := &Node{
 		options: o, log: o.Log, topics: eventlog.NamesOf(o.Hub), logger: o.Logger,
-		metrics: newMethodMetrics(o.Registerer), methodBytes: newMethodPool(o.Pools),
 	}
-	n.connections = connections{node: n, telling: map[int32]context.CancelFunc{}, byPartition: map[int32]*rowtable.Table[connection]{}}
-	n.registerDeviceLimit()
 	n.reconciled.moved = make(chan struct{})
 	var err error
 	if n.codec, err = newCodec(); err != nil {
 		return nil, err
 	}
-	var base [8]byte
-	rand.Read(base[:])
-	n.methodBase = binary.BigEndian.Uint64(base[:])
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	specs := eventlog.HubTopics(o.Hub, o.Partitions, o.Topics)
 	if err := n.log.EnsureTopics(ctx, specs...); err != nil {
@@ -201,7 +185,9 @@ func (n *Node) start(ctx, feeds context.Context, adopt bool) error {
 		Commands: n.options.Commands, Codec: n.codec, Requests: requests(), Sealer: n.options.Sealer, Registerer: n.options.Registerer,
 	}
 	if n.owners != nil {
-		o.Forward, o.Alive, o.Orphaned = n.forwardReplies, n.owners.live, n.releaseOrphan
+		o.Forward = n.forwardReplies
+		o.Alive = n.owners.Live
+		o.Orphaned = func(ref device.Ref) { n.devices.ReleaseOrphan(ref) }
 	}
 	o.ProvisioningReady = n.settings.ProvisioningReady
 	o.ActivityReady = func() bool { return n.settings.Has(settings.ActivityReady) }
@@ -225,15 +211,7 @@ func (n *Node) start(ctx, feeds context.Context, adopt bool) error {
 	if n.AlarmsNeedTwins() {
 		n.twins.ExpectHolds()
 	}
-	if n.cluster, err = n.options.Cluster(ClusterNeeds{
-		Members:     n.members(),
-		Partitions:  func(entity string) int32 { return n.PartitionOf(device.ParseRef(entity).Device) },
-		DeviceProps: n.deviceProps,
-		MaxActors:   n.options.MaxActors,
-		Now:         n.now,
-		Logger:      n.logger,
-		Registerer:  n.options.Registerer,
-	}); err != nil {
+	if err := n.startDeviceActors(); err != nil {
 		return err
 	}
 	n.settings.Audit = n.AuditSettings
@@ -256,7 +234,7 @@ func (n *Node) start(ctx, feeds context.Context, adopt bool) error {
 	n.Queries = queries.NewQueries(n.Registry, n.Indexer)
 	n.Configurator = fleet.NewConfigurator(n.Registry, n.settings, n.Queries, n.now, n.logger)
 	n.Live = queries.NewLive(n.Registry, n.log, n.topics.DeviceLog, n.options.Live, n.options.Pools, n.logger, n.options.Registerer)
-	n.Registry.Run(n.ctx, n.Router, n.Live, n.notify)
+	n.Registry.Run(n.ctx, n.Router, n.Live, n.devices.Notify)
 	if n.owners != nil {
 		n.joined()
 		n.work.Go(func() error { return n.owners.run(feeds) })

@@ -29,7 +29,7 @@ func (o *owners) step() {
 	for _, s := range due {
 		if s.AskFrom == "" {
 			o.node.logger.Info("taking over a partition", "partition", s.Partition)
-			o.gather(s.Partition)
+			o.node.devices.Gather(s.Partition)
 			o.tellAll(s.Partition, &takePartition{})
 			o.node.group.Take(s.Partition)
 			continue
@@ -83,10 +83,10 @@ func (o *owners) leave(p int32) {
 	o.work.Go(func() error {
 		o.node.group.Leave(p)
 		o.node.cluster.Retire(p)
+		o.node.devices.StopGathering(p)
 		o.change(func() {
 			o.table.Released(p)
 			delete(o.leaving, p)
-			delete(o.sessions, p)
 		})
 		return nil
 	})
@@ -115,7 +115,7 @@ func (o *owners) release(p int32) error {
 	if o.node.group.HasOnlyCopy(p) {
 		return fmt.Errorf("cannot hand over partition %d to another node until the state of its pipelines has a snapshot%.0w", p, device.ErrBusy)
 	}
-	if err := o.node.underWay.mayMove(p, o.node.now()); err != nil {
+	if err := o.node.devices.MayMove(p); err != nil {
 		return err
 	}
 	o.node.logger.Info("handing over a partition to its assigned node", "partition", p)

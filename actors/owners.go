@@ -51,21 +51,20 @@ type owners struct {
 	// What followCut last saw; only the goroutine that looks at the rules uses them.
 	wasAside, hadNoLog bool
 
-	mu       sync.Mutex // guards the following; nothing is called while it is held
-	table    *placement.Table
-	members  []peers.Member
-	reached  []int64              // how far the checkpoints were read, by partition
-	seen     map[string]time.Time // when the newest checkpoint of a core was, by its name
-	changed  chan struct{}        // closed and renewed when any of the above changes
-	leaving  map[int32]bool       // partitions whose cores are ending
-	sessions map[int32]*gathering // of the partitions that were taken lately
-	twice    time.Duration        // since when an older process has this one's node name; 0: none has
+	mu      sync.Mutex // guards the following; nothing is called while it is held
+	table   *placement.Table
+	members []peers.Member
+	reached []int64              // how far the checkpoints were read, by partition
+	seen    map[string]time.Time // when the newest checkpoint of a core was, by its name
+	changed chan struct{}        // closed and renewed when any of the above changes
+	leaving map[int32]bool       // partitions whose cores are ending
+	twice   time.Duration        // since when an older process has this one's node name; 0: none has
 }
 
 func newOwners(n *Node, p Peers) *owners {
 	o := &owners{
 		node: n, peers: p, start: n.now(), free: make(chan struct{}, 1), reached: make([]int64, n.options.Partitions),
-		seen: map[string]time.Time{}, changed: make(chan struct{}), leaving: map[int32]bool{}, sessions: map[int32]*gathering{},
+		seen: map[string]time.Time{}, changed: make(chan struct{}), leaving: map[int32]bool{},
 	}
 	self := placement.Member{Process: n.life, Node: n.options.Node, Weight: n.options.Weight, Zone: n.options.Zone, Reports: true}
 	o.table = placement.NewTable(self, n.options.Partitions, n.options.Standbys, 0)
@@ -127,7 +126,7 @@ func (o *owners) run(ctx context.Context) error {
 			case <-ctx.Done():
 				return nil
 			}
-			o.endGatherings()
+			o.node.devices.EndGatherings(o.processesWithSessions())
 			if err := o.checkName(); err != nil {
 				return err
 			}
@@ -216,7 +215,7 @@ func (o *owners) committed(r *eventlog.Record) {
 	if moved {
 		o.node.logger.Debug("a partition has a new owner", "partition", p, "process", c.Node)
 		o.node.PartitionMoved(p, c.Offset)
-		o.node.connections.announce(p)
+		o.node.AnnounceSessions(p)
 	}
 }
 

@@ -1,7 +1,6 @@
 package actors
 
 import (
-	"fmt"
 	"strings"
 	"time"
 
@@ -9,11 +8,7 @@ import (
 
 	"github.com/gemello/gemello/actors/placement"
 	"github.com/gemello/gemello/cluster/peers"
-	"github.com/gemello/gemello/device"
 )
-
-// errSteppedAside refuses a device's connection.
-var errSteppedAside = fmt.Errorf("this node cannot reach the rest of the cluster; connect to another node%.0w", device.ErrUnavailable)
 
 // Reach is what is known of the connections of a live process.
 type Reach = placement.Reach
@@ -83,7 +78,7 @@ func (o *owners) followCut() {
 			o.leave(p)
 		}
 	}
-	n.connections.closeAll()
+	n.CloseConnections()
 }
 
 func (o *owners) registerMetrics() {

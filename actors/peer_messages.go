@@ -8,16 +8,6 @@ import (
 // What one process tells another, beside requests to cores. A partition that a message is
 // about is told along with it.
 type (
-	// toActor is a message for the actor of a device or module.
-	toActor struct {
-		Entity  string
-		Message []byte
-	}
-	// toSession is a message of an actor for the client of a session.
-	toSession struct {
-		Entity, Session string
-		Message         []byte
-	}
 	// releasePartition asks the owner of a partition to give it up.
 	releasePartition struct{}
 	done             struct{}
@@ -38,15 +28,12 @@ type (
 
 func peerMessages() []wire.Type {
 	return []wire.Type{
-		wire.Of[*toActor]("peer.actor"),
-		wire.Of[*toSession]("peer.session"),
 		wire.Of[*releasePartition]("peer.release"),
 		wire.Of[*rescuePartition]("peer.rescue"),
 		wire.Of[*takePartition]("peer.take"),
 		wire.Of[*done]("peer.done"),
 		wire.Of[*moved]("peer.moved"),
 		wire.Of[*refusal]("peer.refusal"),
-		wire.Of[*sessionsAt]("peer.sessions"),
 		wire.Of[*getHoldings]("peer.get-holdings"),
 		wire.Of[*holdings]("peer.holdings"),
 		wire.Of[*eventReaders]("peer.event-readers"),

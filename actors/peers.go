@@ -4,16 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"reflect"
 	"time"
 
-	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/queries"
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/actors/routing"
 	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/cluster/peers"
-	"github.com/gemello/gemello/device"
 )
 
 // Peers are the other processes of the hub; *peers.Peers is one.
@@ -92,7 +89,7 @@ func (n *Node) handle(in *peers.Incoming) {
 	}
 	if in.IsRequest() {
 		go func() {
-			ctx, cancel := context.WithTimeout(n.ctx, maxMethodTime)
+			ctx, cancel := context.WithTimeout(n.ctx, MaxMethodTime)
 			defer cancel()
 			answer, err := n.answerPeer(ctx, in, m)
 			n.respond(in, answer, err)
@@ -100,21 +97,19 @@ func (n *Node) handle(in *peers.Incoming) {
 		return
 	}
 	switch m := m.(type) {
-	case *toActor:
+	case *ToActor:
 		if !n.owners.Here(in.Partition) {
 			_ = n.tellProcess(in.From, in.Partition, 0, &moved{}) // a broken link says it as well
 			return
 		}
-		if message, err := n.codec.Decode(m.Message); err == nil {
-			n.sendHere(m.Entity, message, 0)
-		}
+		n.devices.TellActor(m)
 	case *takePartition:
 		n.owners.takenBy(in.Partition, in.From)
 	case *moved:
-		n.connections.announce(in.Partition)
-	case *toSession:
+		n.AnnounceSessions(in.Partition)
+	case *ToSession:
 		if !n.owners.outdated(in) {
-			n.connections.forward(m)
+			n.devices.TellConnection(m)
 		}
 	default:
 		if !n.TakeReplies(m) {
@@ -162,14 +157,10 @@ func (n *Node) respond(in *peers.Incoming, answer any, err error) {
 // answer serves a message about a partition that this process has.
 func (n *Node) answer(ctx context.Context, p int32, m any) (any, error) {
 	switch m := m.(type) {
-	case *toActor:
-		message, err := n.codec.Decode(m.Message)
-		if err != nil {
-			return nil, err
-		}
-		return n.requestHere(ctx, m.Entity, message)
-	case *sessionsAt:
-		return &done{}, n.resumeSessions(ctx, p, m)
+	case *ToActor:
+		return n.devices.AskActor(ctx, m)
+	case *Announcement:
+		return &done{}, n.devices.ResumeSessions(ctx, p, m)
 	case *getReport:
 		return n.ownReport(m)
 	case queries.LiveMessage:
@@ -180,49 +171,6 @@ func (n *Node) answer(ctx context.Context, p int32, m any) (any, error) {
 		return n.Runner.Answer(ctx, m)
 	}
 	return n.Registry.Answer(ctx, p, m)
-}
-
-// request sends a message to the actor of an entity, wherever it is, and returns its reply.
-func (n *Node) request(ctx context.Context, ref device.Ref, m any) (any, error) {
-	p := n.PartitionOf(ref.Device)
-	if n.owners == nil || p < 0 || n.owners.Here(p) {
-		return n.requestHere(ctx, ref.String(), n.sent(m))
-	}
-	b, err := n.codec.Encode(m)
-	if err != nil {
-		return nil, err
-	}
-	return n.owners.Ask(ctx, p, &toActor{ref.String(), b})
-}
-
-// send is request without a reply: it does not block.
-func (n *Node) send(entity string, m any) {
-	p := n.PartitionOf(device.ParseRef(entity).Device)
-	if _, own := m.(ownMessage); own || n.owners == nil || p < 0 || n.owners.Here(p) {
-		n.sendHere(entity, m, 0)
-		return
-	}
-	b, err := n.codec.Encode(m)
-	if err == nil {
-		err = n.owners.tell(p, &toActor{entity, b})
-	}
-	if err != nil {
-		// The new owner, or the same one after a broken link, is told what matters of it.
-		n.logger.Debug("cannot forward a message to the node that owns a device", "device", entity, "type", reflect.TypeOf(m), "err", err)
-		n.CountRefused()
-	}
-}
-
-// tell sends a message to a partition's owner if it can be reached now.
-func (o *owners) tell(p int32, m any) error {
-	o.mu.Lock()
-	process, claim := o.table.Owner(p)
-	live := o.table.Live(process)
-	o.mu.Unlock()
-	if !live {
-		return device.ErrUnavailable
-	}
-	return o.node.postProcess(process, p, claim, m)
 }
 
 // outdated reports whether a message came from an earlier owner of a partition.
@@ -250,7 +198,7 @@ func (n *Node) sendReplies(process string, p int32, m any, tries int) {
 	if err == nil {
 		return
 	}
-	if tries < maxReplyTries && n.owners.live(process) {
+	if tries < maxReplyTries && n.owners.Live(process) {
 		if n.replyWaits.Add(1) <= maxReplyWaits {
 			time.AfterFunc(replyRetry, func() { n.sendReplies(process, p, m, tries+1) })
 			return
@@ -259,15 +207,6 @@ func (n *Node) sendReplies(process string, p int32, m any, tries int) {
 	}
 	n.logger.Debug("cannot send replies to another node", "process", process, "partition", p, "err", err)
 	n.CountRefused()
-}
-
-// notify sends a notice to the session of a device, which only an actor that is there can
-// have: one that comes later reads what is told here.
-func (n *Node) notify(notice partition.Notice) error {
-	if n.owners != nil {
-		n.owners.hold(notice)
-	}
-	return n.cluster.Notify(notice.Ref.String(), notice)
 }
 
 // linked is told that a link to another process was made or broke. What was on its way may
@@ -281,7 +220,7 @@ func (n *Node) linked(process string, up bool) {
 	go n.showAllReaders(process)
 	for p := range n.options.Partitions {
 		if owner, _ := n.owners.ownerNow(p); owner == process {
-			n.connections.announce(p)
+			n.AnnounceSessions(p)
 			go func() {
 				ctx, cancel := context.WithTimeout(n.ctx, registry.RequestTimeout)
 				defer cancel()

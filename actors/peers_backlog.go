@@ -1,6 +1,7 @@
 package actors
 
 import (
+	"errors"
 	"sync"
 	"time"
 
@@ -44,7 +45,7 @@ func (b *backlogs) post(process string, m peers.Message) error {
 	defer b.mu.Unlock()
 	q := b.of[process]
 	if q == nil {
-		if err := b.send(process, m); !isBusy(err) {
+		if err := b.send(process, m); !errors.Is(err, peers.ErrBusy) {
 			return err
 		}
 		if b.of == nil {
@@ -68,7 +69,7 @@ func (b *backlogs) drain(process string) {
 	q := b.of[process]
 	for len(q.messages) > 0 {
 		switch err := b.send(process, q.messages[0]); {
-		case isBusy(err):
+		case errors.Is(err, peers.ErrBusy):
 			time.AfterFunc(backlogRetry, func() { b.drain(process) })
 			return
 		case err != nil:

@@ -20,30 +20,30 @@ func (noSensors) Shared(group.Members) []string                              { r
 func (noSensors) CheckUnshared(context.Context, string, string) error        { return nil }
 func (noSensors) Sensor(context.Context, device.Ref) (*device.Sensor, error) { return nil, nil }
 
-// SetSensors sets the result of [Node.Sensors].
-func (n *Node) SetSensors(s Sensors) { n.sensors.Store(&s) }
+// SetSensors sets the result of [Caller.Sensors].
+func (c *Caller) SetSensors(s Sensors) { c.sensors.Store(&s) }
 
-// Sensors returns the hub's sensors. There are none before [Node.SetSensors].
-func (n *Node) Sensors() Sensors {
-	if s := n.sensors.Load(); s != nil {
+// Sensors returns the hub's sensors. There are none before [Caller.SetSensors].
+func (c *Caller) Sensors() Sensors {
+	if s := c.sensors.Load(); s != nil {
 		return *s
 	}
 	return noSensors{}
 }
 
 // Sensor returns nil if no gateway speaks for ref.
-func (n *Node) Sensor(ctx context.Context, ref device.Ref) (*device.Sensor, error) {
-	return n.Sensors().Sensor(ctx, ref)
+func (c *Caller) Sensor(ctx context.Context, ref device.Ref) (*device.Sensor, error) {
+	return c.Sensors().Sensor(ctx, ref)
 }
 
 // CheckCall refuses a cloud-to-device message or a method call. The error wraps device.ErrArgument for a
 // sensor that would never receive it, and protect.ErrRefused for a shared gateway of the caller's group.
 // condition is empty unless the caller is limited to a group. pollable is set for a message without an MQTT topic.
-func (n *Node) CheckCall(ctx context.Context, ref device.Ref, condition string, pollable bool) error {
-	if err := n.Sensors().CheckUnshared(ctx, condition, ref.Device); err != nil {
+func (c *Caller) CheckCall(ctx context.Context, ref device.Ref, condition string, pollable bool) error {
+	if err := c.Sensors().CheckUnshared(ctx, condition, ref.Device); err != nil {
 		return err
 	}
-	if s, err := n.Sensor(ctx, ref); s == nil || s.Connects || (pollable && s.MayPoll) {
+	if s, err := c.Sensor(ctx, ref); s == nil || s.Connects || (pollable && s.MayPoll) {
 		return err
 	}
 	return fmt.Errorf("%w: %s is a sensor without a connection of its own, so it receives no messages or method calls; send to its gateway, or use gemello device set with a field that has 'write: topic.TOPIC'", device.ErrArgument, ref)

@@ -35,10 +35,10 @@ type Beginning struct {
 func (d *deviceActor) beginSession(known deviceInfo) Beginning {
 	old := d.session
 	if old.generation == "" || old.generation != known.Identity.GenerationID {
-		old = d.node.storedSession(known)
+		old = d.system.storedSession(known)
 	}
 	s := device.PersistentSession{Expiry: old.expiry}
-	alive := old.expiry > 0 && !s.Expired(old.disconnectedAt, d.node.now())
+	alive := old.expiry > 0 && !s.Expired(old.disconnectedAt, d.system.now())
 	b := Beginning{Resumed: alive && !d.current.Clean}
 	b.Ends = old.expiry > 0 && (!b.Resumed || d.current.Expiry == 0)
 	if b.Resumed {
@@ -50,12 +50,12 @@ func (d *deviceActor) beginSession(known deviceInfo) Beginning {
 
 // storedSession is the session as the partition has it. A connection whose end
 // nobody noted was cut by the end of a process: that counts from this one's start.
-func (n *Node) storedSession(known deviceInfo) sessionState {
+func (sys *System) storedSession(known deviceInfo) sessionState {
 	s := sessionState{disconnectedAt: known.Presence.Updated}
 	if known.Persistent != nil {
 		s.expiry, s.subscriptions = known.Persistent.Expiry, known.Persistent.Subscriptions
 	}
-	if ms, ok := host.LifeStart(n.life); ok && known.Presence.Connected {
+	if ms, ok := host.LifeStart(sys.process); ok && known.Presence.Connected {
 		s.disconnectedAt = time.UnixMilli(int64(ms))
 	}
 	return s
@@ -79,18 +79,18 @@ func (d *deviceActor) subscriptionsUnknown(m *subscriptionsUnknown) {
 // KeepSubscriptions makes what the client of a session has subscribed to outlive
 // the connection and this process. The error wraps devices.ErrSession when the
 // session is not the current one or ends with its connection.
-func (n *Node) KeepSubscriptions(ctx context.Context, ref device.Ref, session, subscriptions string) error {
-	r, err := ask[*reply](ctx, n, ref, &subscriptionsChanged{session, subscriptions})
+func (c *Connections) KeepSubscriptions(ctx context.Context, ref device.Ref, session, subscriptions string) error {
+	r, err := ask[*reply](ctx, c.system, ref, &subscriptionsChanged{session, subscriptions})
 	if err == nil {
-		err = n.codec.Unpack(r.Err)
+		err = c.system.codec.Unpack(r.Err)
 	}
 	if err != nil {
 		return fmt.Errorf("cannot save the MQTT subscriptions of %s: %w", ref, err)
 	}
 	h := append(devices.ControlHeaders(ref, device.Audit{Actor: "device:" + ref.String()}),
 		partition.Header{Key: device.HeaderSession, Value: []byte(session)})
-	if _, err := n.Call(ctx, device.KindSubscribed, ref.Device, []byte(subscriptions), h); err != nil {
-		n.send(ref.String(), &subscriptionsUnknown{session})
+	if _, err := c.system.registry.Call(ctx, device.KindSubscribed, ref.Device, []byte(subscriptions), h); err != nil {
+		c.system.send(ref.String(), &subscriptionsUnknown{session})
 		return err
 	}
 	return nil

@@ -11,7 +11,6 @@ import (
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/internal/mqtttopic"
 	"github.com/gemello/gemello/internal/pause"
 )
@@ -35,9 +34,9 @@ type sessionAt struct {
 	closed   bool // and has ended it
 }
 
-// sessionsAt are the sessions of a process whose devices are in one partition. It tells
+// Announcement are the sessions of a process whose devices are in one partition. It tells
 // them to the new owner of the partition, and to the same one when their link was broken.
-type sessionsAt struct {
+type Announcement struct {
 	Process  string
 	Sessions []sessionAt
 	Last     bool // no more follow
@@ -50,36 +49,35 @@ const (
 	maxHeld        = 16 << 10         // notices of a partition whose sessions are not all known
 )
 
-// announce tells the owner of a partition the sessions that this process has there, until
+// AnnounceSessions tells the owner of a partition the sessions that this process has there, until
 // the owner has taken them or the partition has moved on.
-func (c *connections) announce(p int32) {
-	n := c.node
+func (c *Connections) AnnounceSessions(p int32) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if cancel := c.telling[p]; cancel != nil {
 		cancel()
 	}
-	ctx, cancel := context.WithCancel(n.ctx)
+	ctx, cancel := context.WithCancel(c.system.ctx)
 	c.telling[p] = cancel
 	go func() {
 		defer cancel()
 		for ctx.Err() == nil {
-			err := c.tellAll(ctx, p)
+			err := c.SendSessions(ctx, p)
 			if err == nil {
 				return
 			}
-			n.logger.Debug("cannot report device connections to a partition's owner", "partition", p, "err", err)
+			c.system.logger.Debug("cannot report device connections to a partition's owner", "partition", p, "err", err)
 			pause.For(ctx, 200*time.Millisecond)
 		}
 	}()
 }
 
-// tellAll sends one batch at a time, so the owner's core serves other requests in between.
-func (c *connections) tellAll(ctx context.Context, p int32) error {
+// SendSessions sends one batch at a time, so the owner's core serves other requests in between.
+func (c *Connections) SendSessions(ctx context.Context, p int32) error {
 	all := c.sessionIDs(p)
 	for {
 		batch := all[:min(len(all), sessionsAtOnce)]
-		_, err := c.node.owners.Ask(ctx, p, &sessionsAt{c.node.life, c.describe(p, batch), len(batch) == len(all)})
+		_, err := c.system.owners.Ask(ctx, p, &Announcement{c.system.process, c.describe(p, batch), len(batch) == len(all)})
 		if (isBusy(err) || errors.Is(err, device.ErrBusy)) && pause.For(ctx, resendDelay) {
 			continue // starting over would make a busy owner busier, and might never reach the end
 		}
@@ -141,56 +139,56 @@ type desiredGap struct {
 
 func (*desiredGap) toItself() {}
 
-// resumeSessions takes a batch of the sessions of a process. After an error, the process sends the batch
+// ResumeSessions takes a batch of the sessions of a process. After an error, the process sends the batch
 // again.
 //
 // The devices are read twice. The core's notices reach only the actors that exist, so a notice between
 // the first read and the start of an actor is lost. The second read, which the core serves from its
 // cache, finds those changes. Having each actor fetch its commands just in case would cost a record in
 // the device log for every session.
-func (n *Node) resumeSessions(ctx context.Context, p int32, m *sessionsAt) error {
-	known, err := n.readConnected(ctx, p, m.Sessions)
+func (sys *System) ResumeSessions(ctx context.Context, p int32, m *Announcement) error {
+	known, err := sys.readConnected(ctx, p, m.Sessions)
 	if err != nil {
 		return err
 	}
 	for i, s := range m.Sessions {
-		r := &resume{sessionAt: s, known: known.Devices[i], applied: s.Offset > 0 && s.Offset < known.Next, missed: n.owners.held(p, s.Ref)}
-		if err := n.cluster.Send(s.Ref.String(), r); err != nil {
+		r := &resume{sessionAt: s, known: known.Devices[i], applied: s.Offset > 0 && s.Offset < known.Next, missed: sys.held(p, s.Ref)}
+		if err := sys.mailboxes.Send(s.Ref.String(), r); err != nil {
 			return fmt.Errorf("%w: %w", device.ErrBusy, err)
 		}
 	}
-	later, err := n.readConnected(ctx, p, m.Sessions)
+	later, err := sys.readConnected(ctx, p, m.Sessions)
 	if err != nil {
 		return err
 	}
 	for i, s := range m.Sessions {
 		before, now := &known.Devices[i], &later.Devices[i]
 		if now.ETag != before.ETag || now.Status != before.Status {
-			err = errors.Join(err, n.notify(partition.Notice{Ref: s.Ref, Kind: partition.NoticeIdentity}))
+			err = errors.Join(err, sys.Notify(partition.Notice{Ref: s.Ref, Kind: partition.NoticeIdentity}))
 		}
 		if now.Desired > before.Desired {
-			gap := &desiredGap{session: s.Session, has: before.Desired, newest: now.Desired, held: n.owners.held(p, s.Ref)}
-			err = errors.Join(err, n.cluster.Send(s.Ref.String(), gap))
+			gap := &desiredGap{session: s.Session, has: before.Desired, newest: now.Desired, held: sys.held(p, s.Ref)}
+			err = errors.Join(err, sys.mailboxes.Send(s.Ref.String(), gap))
 		}
 		if before.NoCommands && !now.NoCommands {
-			err = errors.Join(err, n.notify(partition.Notice{Ref: s.Ref, Kind: partition.NoticeCommands}))
+			err = errors.Join(err, sys.Notify(partition.Notice{Ref: s.Ref, Kind: partition.NoticeCommands}))
 		}
 	}
 	if err != nil {
 		return fmt.Errorf("%w: %w", device.ErrBusy, err)
 	}
 	if m.Last || len(m.Sessions) > 1 { // announceOne must not prolong the wait
-		n.owners.gathered(p, m.Process, m.Last)
+		sys.gathered(p, m.Process, m.Last)
 	}
 	return nil
 }
 
-func (n *Node) readConnected(ctx context.Context, p int32, sessions []sessionAt) (connectedDevices, error) {
+func (sys *System) readConnected(ctx context.Context, p int32, sessions []sessionAt) (connectedDevices, error) {
 	refs := make([]device.Ref, len(sessions))
 	for i := range sessions {
 		refs[i] = sessions[i].Ref
 	}
-	known, err := registry.Ask(ctx, n.Registry, p, getConnected{refs})
+	known, err := registry.Ask(ctx, sys.registry, p, getConnected{refs})
 	if err == nil && len(known.Devices) != len(refs) {
 		err = fmt.Errorf("cannot check the device connections: the partition returned %d results for %d connections: %w", len(known.Devices), len(refs), device.ErrUnavailable)
 	}
@@ -199,8 +197,7 @@ func (n *Node) readConnected(ctx context.Context, p int32, sessions []sessionAt)
 
 // resume makes a session the current one, unless the log has a newer connection.
 func (d *deviceActor) resume(m *resume) {
-	n := d.node
-	newer := m.applied && m.known.Connected && m.known.Session != m.Session && n.alive(m.known.Session)
+	newer := m.applied && m.known.Connected && m.known.Session != m.Session && d.system.alive(m.known.Session)
 	if d.current != nil && d.current.Session != m.Session {
 		newer = newer || d.offset > m.Offset && m.Offset > 0
 		if !newer {
@@ -209,7 +206,7 @@ func (d *deviceActor) resume(m *resume) {
 		}
 	}
 	if newer {
-		n.tellSession(d.ref, m.Session, &closeSession{ClosedTakenOver})
+		d.system.tellSession(d.ref, m.Session, &closeSession{ClosedTakenOver})
 		return
 	}
 	if d.current == nil {
@@ -228,7 +225,7 @@ func (d *deviceActor) resume(m *resume) {
 	}
 	// A change that was held while m was on its way must precede the notices behind m in the mailbox,
 	// because a connection ignores a patch that is older than its last patch.
-	held := slices.Concat(m.missed, n.owners.held(n.PartitionOf(d.ref.Device), d.ref))
+	held := slices.Concat(m.missed, d.system.held(d.system.registry.PartitionOf(d.ref.Device), d.ref))
 	d.tellMissed(&desiredGap{session: m.Session, has: m.Desired, newest: m.known.Desired, held: held})
 	d.sendWaiting()
 	if !m.known.NoCommands {
@@ -240,14 +237,15 @@ func (d *deviceActor) resume(m *resume) {
 // had died. That process sent no detach, so the actor would otherwise stay in memory forever.
 type sessionOrphaned struct{}
 
-func (n *Node) releaseOrphan(ref device.Ref) {
-	if err := n.cluster.Notify(ref.String(), &sessionOrphaned{}); err != nil {
-		n.CountRefused()
+// ReleaseOrphan lets the actor of a device end, after the process of its session has died.
+func (sys *System) ReleaseOrphan(ref device.Ref) {
+	if err := sys.mailboxes.Notify(ref.String(), &sessionOrphaned{}); err != nil {
+		sys.registry.CountRefused()
 	}
 }
 
 func (d *deviceActor) sessionOrphaned() {
-	if d.current != nil && !d.node.alive(d.current.Session) {
+	if d.current != nil && !d.system.alive(d.current.Session) {
 		d.endSession()
 	}
 }
@@ -266,7 +264,7 @@ func (d *deviceActor) tellMissed(m *desiredGap) {
 		}
 	}
 	if at < m.newest {
-		d.node.logger.Debug("a client missed changes to its twin and must reconnect", "device", d.ref.String(), "has", m.has, "newest", m.newest)
+		d.system.logger.Debug("a client missed changes to its twin and must reconnect", "device", d.ref.String(), "has", m.has, "newest", m.newest)
 		d.tell(&closeSession{ClosedMoved})
 	}
 }
@@ -290,69 +288,33 @@ func (d *deviceActor) recorded(m *recorded) {
 // unknown is called when something is told of a session that is not the current one. If it
 // is alive, its gateway was not heard when it told the sessions of the partition.
 func (d *deviceActor) unknown(session string) {
-	if d.node.owners != nil {
-		d.node.tellSession(d.ref, session, &resumeAgain{})
+	if d.system.owners != nil {
+		d.system.tellSession(d.ref, session, &resumeAgain{})
 	}
 }
 
 // announceOne tells the owner of a partition about a session that it doesn't know.
-func (c *connections) announceOne(ref device.Ref, id string) {
-	p := c.node.PartitionOf(ref.Device)
+func (c *Connections) announceOne(ref device.Ref, id string) {
+	p := c.system.registry.PartitionOf(ref.Device)
 	sessions := c.describe(p, []string{id})
-	if len(sessions) == 0 || c.node.owners == nil {
+	if len(sessions) == 0 || c.system.owners == nil {
 		return
 	}
 	go func() {
-		ctx, cancel := context.WithTimeout(c.node.ctx, moveWithin)
+		ctx, cancel := context.WithTimeout(c.system.ctx, c.system.moveWithin)
 		defer cancel()
-		if _, err := c.node.owners.Ask(ctx, p, &sessionsAt{Process: c.node.life, Sessions: sessions}); err != nil {
-			c.node.logger.Debug("cannot report a device connection to a partition's owner", "device", ref.String(), "err", err)
+		if _, err := c.system.owners.Ask(ctx, p, &Announcement{Process: c.system.process, Sessions: sessions}); err != nil {
+			c.system.logger.Debug("cannot report a device connection to a partition's owner", "device", ref.String(), "err", err)
 		}
 	}()
 }
 
 // alive reports whether the process of a session is a member.
-func (n *Node) alive(session string) bool {
-	return n.owners == nil || n.owners.live(registry.ProcessOf(session))
+func (sys *System) alive(session string) bool {
+	return sys.owners == nil || sys.owners.Live(registry.ProcessOf(session))
 }
 
 // has reports whether this process has the partition of a device.
-func (n *Node) has(ref device.Ref) bool {
-	return n.owners == nil || n.owners.Here(n.PartitionOf(ref.Device))
-}
-
-// tellSession sends what an actor has to say to the gateway of a session. It is false when
-// the client can't be reached.
-func (n *Node) tellSession(ref device.Ref, session string, m any) bool {
-	process := registry.ProcessOf(session)
-	if n.owners == nil || process == n.life {
-		return n.connections.deliver(ref, session, n.sent(m))
-	}
-	b, err := n.codec.Encode(m)
-	if err != nil {
-		return false
-	}
-	p := n.PartitionOf(ref.Device)
-	_, claim := n.owners.ownerNow(p)
-	return n.postProcess(process, p, claim, &toSession{ref.String(), session, b}) == nil
-}
-
-// forward gives a connection what an actor of another process tells it, and tells the actor
-// when that was for nothing.
-func (c *connections) forward(t *toSession) {
-	ref := device.ParseRef(t.Entity)
-	m, err := c.node.codec.Decode(t.Message)
-	if err != nil || c.deliver(ref, t.Session, m) {
-		return
-	}
-	if c.get(ref, t.Session) == nil {
-		c.node.send(t.Entity, &detach{Session: t.Session, At: c.node.now()})
-		return
-	}
-	switch call := m.(type) {
-	case *methodRequest:
-		c.node.send(t.Entity, &undelivered{call.RID})
-	case *ingest.TopicRequest:
-		c.node.send(t.Entity, &undelivered{call.RID})
-	}
+func (sys *System) has(ref device.Ref) bool {
+	return sys.owners == nil || sys.owners.Here(sys.registry.PartitionOf(ref.Device))
 }
