@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/deviceactor"
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
@@ -71,7 +72,7 @@ func (h *harness) running() {
 func (m *mailman) connect(ref device.Ref, session string) *phone {
 	m.t.Helper()
 	p := newPhone()
-	if err := m.node.Attach(m.t.Context(), ref, actors.Attachment{ID: session, Client: checked{p, anyCredential}}); err != nil {
+	if err := m.node.Attach(m.t.Context(), ref, deviceactor.Attachment{ID: session, Client: checked{p, anyCredential}}); err != nil {
 		m.t.Fatal(err)
 	}
 	m.node.Presence(m.t.Context(), registry.Connection{Ref: ref, Session: session, Connected: true})
@@ -420,7 +421,7 @@ func TestAClientIsGivenNoMoreCommandsThanItTakes(t *testing.T) {
 		m.post(calledDevice, body)
 	}
 	p := newPhone()
-	if err := m.node.Attach(t.Context(), calledDevice, actors.Attachment{ID: "s1", Client: checked{p, anyCredential}, Commands: 1}); err != nil {
+	if err := m.node.Attach(t.Context(), calledDevice, deviceactor.Attachment{ID: "s1", Client: checked{p, anyCredential}, Commands: 1}); err != nil {
 		t.Fatal(err)
 	}
 	m.node.Presence(t.Context(), registry.Connection{Ref: calledDevice, Session: "s1", Connected: true})

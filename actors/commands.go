@@ -17,7 +17,8 @@ func (n *Node) TopicsReady() error {
 	return n.MQTTReady("messages and method calls with an MQTT topic")
 }
 
-// SendCommand is [registry.Registry.SendCommand], and also returns the errors of [Node.TopicsReady] and [Node.CheckCall].
+// SendCommand is [registry.Registry.SendCommand], and also returns the errors of [Node.TopicsReady] and
+// [deviceactor.Caller.CheckCall].
 func (n *Node) SendCommand(ctx context.Context, c device.NewCommand) (sequence int64, err error) {
 	if c.Topic != "" {
 		if err := n.TopicsReady(); err != nil {
@@ -30,7 +31,8 @@ func (n *Node) SendCommand(ctx context.Context, c device.NewCommand) (sequence i
 	return n.Registry.SendCommand(ctx, c)
 }
 
-// Act is [registry.Registry.Act], and also returns the errors of [Node.TopicsReady] and [Node.CheckCall].
+// Act is [registry.Registry.Act], and also returns the errors of [Node.TopicsReady] and
+// [deviceactor.Caller.CheckCall].
 func (n *Node) Act(ctx context.Context, a *device.Action) error {
 	if a.Command.Topic != "" {
 		if err := n.TopicsReady(); err != nil {

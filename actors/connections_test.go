@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/deviceactor"
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/cluster"
 	"github.com/gemello/gemello/device"
@@ -34,7 +35,7 @@ func TestACredentialIsVerifiedAgainWhenTheIdentityHasChanged(t *testing.T) {
 	put(device.Enabled, "")
 	refused := errors.New("it is disabled")
 	var seen []device.Status
-	err := h.node.Attach(t.Context(), ref, actors.Attachment{ID: "s", Client: checked{newPhone(), func(id *device.Identity) error {
+	err := h.node.Attach(t.Context(), ref, deviceactor.Attachment{ID: "s", Client: checked{newPhone(), func(id *device.Identity) error {
 		seen = append(seen, id.Status)
 		if id.Status != device.Enabled {
 			return refused
@@ -59,7 +60,7 @@ func TestAConnectionIsVerifiedAgainUntilItsIdentityCanBeRead(t *testing.T) {
 	}
 	var refusals atomic.Int32
 	p := newPhone()
-	if err := h.node.Attach(t.Context(), ref, actors.Attachment{ID: "s", Client: checked{p, func(id *device.Identity) error {
+	if err := h.node.Attach(t.Context(), ref, deviceactor.Attachment{ID: "s", Client: checked{p, func(id *device.Identity) error {
 		switch {
 		case id.Status == device.Enabled:
 			return nil
@@ -74,8 +75,8 @@ func TestAConnectionIsVerifiedAgainUntilItsIdentityCanBeRead(t *testing.T) {
 	if _, err := h.node.PutIdentity(t.Context(), device.Change{Wanted: wanted, IfMatch: "*"}); err != nil {
 		t.Fatal(err)
 	}
-	if reason := await(t, p.closed, "the end of the connection"); reason != actors.ClosedDisabled || refusals.Load() < 2 {
-		t.Errorf("closed as %q after %d checks, want %q after the second", reason, refusals.Load(), actors.ClosedDisabled)
+	if reason := await(t, p.closed, "the end of the connection"); reason != deviceactor.ClosedDisabled || refusals.Load() < 2 {
+		t.Errorf("closed as %q after %d checks, want %q after the second", reason, refusals.Load(), deviceactor.ClosedDisabled)
 	}
 }
 
@@ -83,7 +84,7 @@ func TestAConnectThatTheLogRefusesIsRecordedLater(t *testing.T) {
 	t.Parallel()
 	m := newMailman(t, device.CommandRules{})
 	var failed atomic.Bool
-	if err := m.node.Attach(t.Context(), calledDevice, actors.Attachment{
+	if err := m.node.Attach(t.Context(), calledDevice, deviceactor.Attachment{
 		ID: "s1", Client: recorded{checked{newPhone(), anyCredential}, func(done func(int64, error)) {
 			if !failed.Swap(true) {
 				done(0, device.ErrUnavailable)
@@ -130,7 +131,7 @@ func TestAnActorLetsGoOfASessionWhoseGatewayHeardNothing(t *testing.T) {
 	if _, err := h.node.PutIdentity(t.Context(), device.Change{Wanted: device.Identity{DeviceID: "d", Auth: device.Auth{Type: device.AuthNone}}}); err != nil {
 		t.Fatal(err)
 	}
-	err := h.node.Attach(t.Context(), ref, actors.Attachment{ID: "s", Client: checked{newPhone(), anyCredential}})
+	err := h.node.Attach(t.Context(), ref, deviceactor.Attachment{ID: "s", Client: checked{newPhone(), anyCredential}})
 	if !errors.Is(err, context.DeadlineExceeded) {
 		t.Fatal(err)
 	}
@@ -150,7 +151,7 @@ func TestAnActorLetsGoOfASessionWhoseGatewayHeardNothing(t *testing.T) {
 
 // checked is a client whose credential a function verifies.
 type checked struct {
-	actors.Session
+	deviceactor.Session
 	check func(*device.Identity) error
 }
 

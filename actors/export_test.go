@@ -2,8 +2,10 @@ package actors
 
 import (
 	"context"
+	"fmt"
 	"sync"
 
+	"github.com/gemello/gemello/actors/deviceactor"
 	"github.com/gemello/gemello/actors/wire"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/query"
@@ -39,7 +41,7 @@ func (n *Node) tellActor(ref device.Ref, name string, fields map[string]any) {
 	if err != nil {
 		panic(err)
 	}
-	n.devices.TellActor(&ToActor{Entity: ref.String(), Message: message})
+	n.devices.TellActor(&deviceactor.ToActor{Entity: ref.String(), Message: message})
 }
 
 // FailFetch tells a device's actor that its request for commands has failed.
@@ -49,8 +51,7 @@ func (n *Node) FailFetch(ref device.Ref, session string) {
 
 // IsResume reports whether a message asks a device's actor to resume a session.
 func IsResume(m any) bool {
-	_, ok := m.(*resume)
-	return ok
+	return fmt.Sprintf("%T", m) == "*deviceactor.resume"
 }
 
 // ResumeAsNewOwner makes a device's actor forget its session, and then announces the session. If late is

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/deviceactor"
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
@@ -192,7 +193,7 @@ func TestDeviceThatCannotBeCalledHasNoIntent(t *testing.T) {
 	h := newJobNode(t, 4)
 	defer h.stop()
 	deaf := device.Ref{Device: "d000"}
-	if err := h.node.Attach(t.Context(), deaf, actors.Attachment{ID: "s-deaf", Client: checked{newPhone(), anyCredential}}); err != nil {
+	if err := h.node.Attach(t.Context(), deaf, deviceactor.Attachment{ID: "s-deaf", Client: checked{newPhone(), anyCredential}}); err != nil {
 		t.Fatal(err)
 	}
 	h.node.Presence(t.Context(), registry.Connection{Ref: deaf, Session: "s-deaf", Connected: true})

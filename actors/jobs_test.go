@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/deviceactor"
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/query"
@@ -119,7 +119,7 @@ func (h *jobNode) rows(where string) []string {
 func (h *jobNode) answering(id string, answer func(asked) (int, string)) {
 	h.t.Helper()
 	p, ref, session := newPhone(), device.Ref{Device: id}, newSession(h.node, time.Minute)
-	if err := h.node.Attach(h.t.Context(), ref, actors.Attachment{ID: session, Client: checked{p, anyCredential}}); err != nil {
+	if err := h.node.Attach(h.t.Context(), ref, deviceactor.Attachment{ID: session, Client: checked{p, anyCredential}}); err != nil {
 		h.t.Fatal(err)
 	}
 	h.node.Presence(h.t.Context(), registry.Connection{Ref: ref, Session: session, Connected: true})

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/deviceactor"
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/hubtest"
@@ -73,7 +74,7 @@ func TestAnIdleDeviceTakesLittleMemory(t *testing.T) {
 	bytesBefore, objectsBefore := liveHeap()
 	for i := range devices {
 		ref := device.Ref{Device: fmt.Sprintf("device-%07d", i)}
-		if err := h.node.Attach(t.Context(), ref, actors.Attachment{ID: newSession(h.node, 0), Client: checked{p, anyCredential}}); err != nil {
+		if err := h.node.Attach(t.Context(), ref, deviceactor.Attachment{ID: newSession(h.node, 0), Client: checked{p, anyCredential}}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -88,7 +89,7 @@ func TestAnIdleDeviceTakesLittleMemory(t *testing.T) {
 // signIn connects a device that has subscribed to methods, and returns its session.
 func signIn(t *testing.T, n *actors.Node, ref device.Ref, p *phone) (string, error) {
 	id := newSession(n, 0)
-	err := n.Attach(t.Context(), ref, actors.Attachment{ID: id, Client: recorded{checked{p, anyCredential}, func(done func(int64, error)) {
+	err := n.Attach(t.Context(), ref, deviceactor.Attachment{ID: id, Client: recorded{checked{p, anyCredential}, func(done func(int64, error)) {
 		n.NotePresence(t.Context(), registry.Connection{Ref: ref, Session: id, Connected: true}, done)
 	}}})
 	if err == nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/deviceactor"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
 )
@@ -80,7 +81,7 @@ func (c *caller) create(id string) {
 func (c *caller) attach(session string, subscribed bool) *phone {
 	c.t.Helper()
 	p := newPhone()
-	if err := c.node.Attach(c.t.Context(), device.Ref{Device: called}, actors.Attachment{ID: session, Client: checked{p, anyCredential}}); err != nil {
+	if err := c.node.Attach(c.t.Context(), device.Ref{Device: called}, deviceactor.Attachment{ID: session, Client: checked{p, anyCredential}}); err != nil {
 		c.t.Fatal(err)
 	}
 	if subscribed {
@@ -255,7 +256,7 @@ func TestMethodFailsAtOnceWhenItsConnectionEnds(t *testing.T) {
 		}},
 	} {
 		p := newPhone()
-		if err := c.node.Attach(t.Context(), device.Ref{Device: called}, actors.Attachment{ID: tt.name, Client: checked{p, func(id *device.Identity) error {
+		if err := c.node.Attach(t.Context(), device.Ref{Device: called}, deviceactor.Attachment{ID: tt.name, Client: checked{p, func(id *device.Identity) error {
 			if id.Status != device.Enabled {
 				return device.ErrNotOnline
 			}

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/gemello/gemello/actors/deviceactor"
 	"github.com/gemello/gemello/actors/fleet"
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/outages"
@@ -32,8 +33,8 @@ import (
 // for concurrent use. All fields but the counters are set by Start.
 type Node struct {
 	*registry.Registry
-	*Connections
-	*Caller
+	*deviceactor.Connections
+	*deviceactor.Caller
 	*queries.Queries
 	*queries.Indexer
 	*queries.Live
@@ -55,7 +56,7 @@ type Node struct {
 	outages     *outages.Watch
 	life        string // this process among those of the same node name
 	cluster     Cluster
-	devices     *System
+	devices     *deviceactor.System
 	codec       *wire.Codec
 	peers       Peers   // nil: there are no other processes
 	owners      *owners // nil as well then

@@ -3,6 +3,7 @@ package actors
 import (
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/gemello/gemello/actors/deviceactor"
 	"github.com/gemello/gemello/device"
 )
 
@@ -21,7 +22,7 @@ func (n *Node) startDeviceActors() (err error) {
 		return err
 	}
 
-	o := SystemOptions{
+	o := deviceactor.Options{
 		Registry: n.Registry, Mailboxes: n.cluster, Codec: n.codec, Node: n.options.Node, Process: n.life,
 		CommandLock: n.options.Commands.Lock, MoveWithin: moveWithin,
 		DeviceLimit: n.options.DeviceLimit, TopicsReady: n.TopicsReady,
@@ -31,7 +32,7 @@ func (n *Node) startDeviceActors() (err error) {
 		o.Owners = n.owners
 	}
 
-	n.devices = NewSystem(n.ctx, o)
+	n.devices = deviceactor.New(n.ctx, o)
 	n.Connections = n.devices.Connections
 	n.Caller = n.devices.Caller
 	return nil

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/deviceactor"
 	"github.com/gemello/gemello/cluster/peers"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/hubtest"
@@ -72,7 +73,7 @@ func TestTheLighterSideOfACutGivesUpPartitionsAndDevices(t *testing.T) {
 	}
 	ref := device.Ref{Device: "d1"}
 	attach := func(n *actors.Node, session string, p *phone) error {
-		return n.Attach(ctx, ref, actors.Attachment{ID: session, Client: checked{p, anyCredential}})
+		return n.Attach(ctx, ref, deviceactor.Attachment{ID: session, Client: checked{p, anyCredential}})
 	}
 	light, connected := start("light", 1), newPhone()
 	(&hubtest.Cluster{T: t}).Put(light, ref.Device)
@@ -83,7 +84,7 @@ func TestTheLighterSideOfACutGivesUpPartitionsAndDevices(t *testing.T) {
 	cut.Store(true)
 
 	await("the device is disconnected", func() bool { return len(connected.closed) > 0 })
-	if reason := <-connected.closed; reason != actors.ClosedAside {
+	if reason := <-connected.closed; reason != deviceactor.ClosedAside {
 		t.Errorf("the session was closed as %q", reason)
 	}
 	if why, aside := light.SteppedAside(); !aside || why.Cause != "this node cannot reach heavy" {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/gemello/gemello/actors/deviceactor"
 	"github.com/gemello/gemello/actors/queries"
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/actors/routing"
@@ -89,7 +90,7 @@ func (n *Node) handle(in *peers.Incoming) {
 	}
 	if in.IsRequest() {
 		go func() {
-			ctx, cancel := context.WithTimeout(n.ctx, MaxMethodTime)
+			ctx, cancel := context.WithTimeout(n.ctx, deviceactor.MaxMethodTime)
 			defer cancel()
 			answer, err := n.answerPeer(ctx, in, m)
 			n.respond(in, answer, err)
@@ -97,7 +98,7 @@ func (n *Node) handle(in *peers.Incoming) {
 		return
 	}
 	switch m := m.(type) {
-	case *ToActor:
+	case *deviceactor.ToActor:
 		if !n.owners.Here(in.Partition) {
 			_ = n.tellProcess(in.From, in.Partition, 0, &moved{}) // a broken link says it as well
 			return
@@ -107,7 +108,7 @@ func (n *Node) handle(in *peers.Incoming) {
 		n.owners.takenBy(in.Partition, in.From)
 	case *moved:
 		n.AnnounceSessions(in.Partition)
-	case *ToSession:
+	case *deviceactor.ToSession:
 		if !n.owners.outdated(in) {
 			n.devices.TellConnection(m)
 		}
@@ -157,9 +158,9 @@ func (n *Node) respond(in *peers.Incoming, answer any, err error) {
 // answer serves a message about a partition that this process has.
 func (n *Node) answer(ctx context.Context, p int32, m any) (any, error) {
 	switch m := m.(type) {
-	case *ToActor:
+	case *deviceactor.ToActor:
 		return n.devices.AskActor(ctx, m)
-	case *Announcement:
+	case *deviceactor.Announcement:
 		return &done{}, n.devices.ResumeSessions(ctx, p, m)
 	case *getReport:
 		return n.ownReport(m)

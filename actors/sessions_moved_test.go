@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/deviceactor"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/persistence/logtest"
@@ -37,7 +38,7 @@ func (w twinWatcher) Close(reason string)              { w.events <- reason }
 func (w twinWatcher) DesiredChanged(v int64, _ []byte) { w.events <- fmt.Sprint("version ", v) }
 
 func TestADesiredChangeWhileASessionResumesIsNotLost(t *testing.T) {
-	for late, want := range map[bool]string{false: "version 2", true: actors.ClosedMoved} {
+	for late, want := range map[bool]string{false: "version 2", true: deviceactor.ClosedMoved} {
 		t.Run(fmt.Sprint("late=", late), func(t *testing.T) {
 			t.Parallel()
 			before, ref := make(chan func(), 1), device.Ref{Device: "d"}
@@ -48,7 +49,7 @@ func TestADesiredChangeWhileASessionResumesIsNotLost(t *testing.T) {
 			s.Put(n, ref.Device)
 			hubtest.Eventually(t, "the end of the takeover", func() bool { return !n.IsGathering(n.PartitionOf(ref.Device)) })
 			w, session := twinWatcher{newPhone(), make(chan string, 8)}, newSession(n, 0)
-			if err := n.Attach(t.Context(), ref, actors.Attachment{ID: session, Client: checked{w, anyCredential}}); err != nil {
+			if err := n.Attach(t.Context(), ref, deviceactor.Attachment{ID: session, Client: checked{w, anyCredential}}); err != nil {
 				t.Fatal(err)
 			}
 			before <- func() {

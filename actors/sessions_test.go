@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/deviceactor"
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
@@ -23,16 +24,16 @@ type guest struct {
 	m       *mailman
 	ref     device.Ref
 	session string
-	begun   actors.Beginning
+	begun   deviceactor.Beginning
 }
 
 // visit connects a client whose session outlives the connection by so many seconds.
 func (m *mailman) visit(ref device.Ref, expiry uint32, clean bool) *guest {
 	m.t.Helper()
 	g := &guest{phone: newPhone(), m: m, ref: ref, session: newSession(m.node, time.Hour)}
-	if err := m.node.Attach(m.t.Context(), ref, actors.Attachment{
+	if err := m.node.Attach(m.t.Context(), ref, deviceactor.Attachment{
 		ID: g.session, Client: checked{g.phone, anyCredential}, Expiry: expiry, Clean: clean,
-		Begin: func(b actors.Beginning) { g.begun = b },
+		Begin: func(b deviceactor.Beginning) { g.begun = b },
 	}); err != nil {
 		m.t.Fatal(err)
 	}
@@ -148,7 +149,7 @@ func TestASessionGoesWithItsIdentity(t *testing.T) {
 			m.restart(false)
 		}
 		g = m.visit(calledDevice, device.NeverExpires, false)
-		if g.begun != (actors.Beginning{}) {
+		if g.begun != (deviceactor.Beginning{}) {
 			t.Errorf("restarted %v: begins with %+v", restarted, g.begun)
 		}
 		g.subscribe("methods")

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/deviceactor"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/hubtest"
 )
@@ -21,7 +21,7 @@ func TestADisabledDeviceIsDisconnectedThroughABusyLink(t *testing.T) {
 		t.Fatal(err)
 	}
 	p := newPhone()
-	if err := other.Attach(t.Context(), wanted.Ref(), actors.Attachment{ID: newSession(other, 0), Client: checked{p, func(id *device.Identity) error {
+	if err := other.Attach(t.Context(), wanted.Ref(), deviceactor.Attachment{ID: newSession(other, 0), Client: checked{p, func(id *device.Identity) error {
 		if id.Status != device.Enabled {
 			return errors.New("the device is disabled")
 		}
@@ -34,7 +34,7 @@ func TestADisabledDeviceIsDisconnectedThroughABusyLink(t *testing.T) {
 	if _, err := owner.PutIdentity(t.Context(), device.Change{Wanted: wanted, IfMatch: "*"}); err != nil {
 		t.Fatal(err)
 	}
-	if reason := await(t, p.closed, "the end of the connection"); reason != actors.ClosedDisabled {
-		t.Errorf("closed as %q, want %q", reason, actors.ClosedDisabled)
+	if reason := await(t, p.closed, "the end of the connection"); reason != deviceactor.ClosedDisabled {
+		t.Errorf("closed as %q, want %q", reason, deviceactor.ClosedDisabled)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/deviceactor"
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/cluster/peers"
 	"github.com/gemello/gemello/device"
@@ -39,7 +40,7 @@ func TestTopicsReachADeviceOnAnotherNode(t *testing.T) {
 	s.Put(gateway, ref.Device)
 	hubtest.Eventually(t, "the end of the upgrade", func() bool { return gateway.TopicsReady() == nil })
 	p, session := plug{newPhone(), make(chan ingest.TopicRequest, 8)}, newSession(gateway, 0)
-	if err := gateway.Attach(t.Context(), ref, actors.Attachment{ID: session, Client: checked{p, anyCredential}}); err != nil {
+	if err := gateway.Attach(t.Context(), ref, deviceactor.Attachment{ID: session, Client: checked{p, anyCredential}}); err != nil {
 		t.Fatal(err)
 	}
 	gateway.Presence(t.Context(), registry.Connection{Ref: ref, Session: session, Connected: true})
@@ -135,7 +136,7 @@ func TestAReplacedConnectionLocksNoTopicMessage(t *testing.T) {
 	filters, _ := mqtttopic.Set("").With(mqtttopic.Subscription{Filter: "cmnd"})
 	connect := func() (*phone, string) {
 		p, session := newPhone(), newSession(n, 0)
-		if err := n.Attach(t.Context(), ref, actors.Attachment{ID: session, Client: checked{p, anyCredential}}); err != nil {
+		if err := n.Attach(t.Context(), ref, deviceactor.Attachment{ID: session, Client: checked{p, anyCredential}}); err != nil {
 			t.Fatal(err)
 		}
 		n.Presence(t.Context(), registry.Connection{Ref: ref, Session: session, Connected: true})

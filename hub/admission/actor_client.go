@@ -1,7 +1,7 @@
 package admission
 
 import (
-	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/deviceactor"
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/password"
@@ -13,9 +13,9 @@ import (
 type actorClient struct{ l *link }
 
 var (
-	_ actors.Client       = actorClient{}
-	_ actors.Recorder     = actorClient{}
-	_ ingest.TopicSession = actorClient{}
+	_ deviceactor.Client   = actorClient{}
+	_ deviceactor.Recorder = actorClient{}
+	_ ingest.TopicSession  = actorClient{}
 )
 
 func (c actorClient) Check(id *device.Identity) error { return c.l.check(id) }
@@ -33,11 +33,11 @@ func (c actorClient) Record(done func(offset int64, err error)) {
 
 func (c actorClient) Close(reason string) {
 	switch reason {
-	case actors.ClosedTakenOver:
+	case deviceactor.ClosedTakenOver:
 		c.l.session.Close(ingest.ReasonTakenOver)
-	case actors.ClosedAside:
+	case deviceactor.ClosedAside:
 		c.l.session.Close(ingest.ReasonShutdown)
-	case actors.ClosedMoved:
+	case deviceactor.ClosedMoved:
 		c.l.session.Close(ingest.ReasonBusy)
 	default:
 		c.l.session.Close(ingest.ReasonDisabled)

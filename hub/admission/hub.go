@@ -11,6 +11,7 @@ import (
 	"unique"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/deviceactor"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/device/issuance"
@@ -87,9 +88,9 @@ func (g *Hub) connect(ctx context.Context, c ingest.Credentials, s ingest.Sessio
 		modelID: unique.Make(c.ModelID), remote: c.Remote, sessionExpiry: c.SessionExpiry,
 	}
 	l.proof.Store(&proof{verifier: *v})
-	err := g.node.Attach(ctx, l.ref, actors.Attachment{
+	err := g.node.Attach(ctx, l.ref, deviceactor.Attachment{
 		ID: l.ID(), Client: actorClient{l}, Expiry: c.SessionExpiry, Clean: c.CleanStart, Commands: c.Commands,
-		Begin: func(b actors.Beginning) { l.resumed, l.subscriptions = b.Resumed, b.Subscriptions },
+		Begin: func(b deviceactor.Beginning) { l.resumed, l.subscriptions = b.Resumed, b.Subscriptions },
 	})
 	if err == nil {
 		err = v.recordFirstUse(ctx, l.ref.Device, new(l.admitted()), l.audit())

@@ -5,7 +5,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/deviceactor"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/device"
 )
@@ -41,7 +41,7 @@ func (s Shares) smallFleet() int64 { return max(s.Sessions, s.Total/8) / largest
 
 // AdmitLink returns an error if a connected device cannot attach another AMQP link. SDKs attach a link
 // when it is first needed, so a fleet can double its memory after it has passed the device limit.
-func (g *Guard) AdmitLink(load func() actors.DeviceLoad) error {
+func (g *Guard) AdmitLink(load func() deviceactor.DeviceLoad) error {
 	if g.overfull.Load() && int64(load().Connected) > g.Shares.smallFleet() {
 		return fmt.Errorf("%w: the node does not have enough memory for another AMQP link; try again later", device.ErrBusy)
 	}
@@ -77,7 +77,7 @@ func (g *Guard) noteFull(used int64) {
 }
 
 // DeviceComponents returns a health component if the node is at its device limit, or was recently.
-func (g *Guard) DeviceComponents(load actors.DeviceLoad, now time.Time) []api.Component {
+func (g *Guard) DeviceComponents(load deviceactor.DeviceLoad, now time.Time) []api.Component {
 	if load.Connected < load.Limit && now.Sub(load.LastRefusal) > refusalShownFor {
 		return nil
 	}

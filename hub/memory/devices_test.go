@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/deviceactor"
 	"github.com/gemello/gemello/hub/config"
 )
 
@@ -41,7 +42,7 @@ func TestAFleetStopsGrowingWhenMemoryFillsUp(t *testing.T) {
 func TestHealthNamesTheDeviceLimit(t *testing.T) {
 	g := &Guard{Shares: shareMemory(512<<20, config.Default())}
 	now := time.Unix(1000, 0)
-	load := actors.DeviceLoad{Connected: 9, Limit: 10, LastRefusal: now}
+	load := deviceactor.DeviceLoad{Connected: 9, Limit: 10, LastRefusal: now}
 	if c := g.DeviceComponents(load, now); len(c) != 1 || !strings.Contains(c[0].Cause, "512 MiB") || c[0].Critical {
 		t.Errorf("after a refusal: %+v", c)
 	}
@@ -59,7 +60,7 @@ func TestOnlyALargeFleetOnAnOverfullNodeIsRefusedLinks(t *testing.T) {
 		refused   bool
 	}{{over, 20_000, true}, {over - 1, 20_000, false}, {over, 10, false}} {
 		g.noteFull(tt.used)
-		if err := g.AdmitLink(func() actors.DeviceLoad { return actors.DeviceLoad{Connected: tt.connected} }); (err != nil) != tt.refused {
+		if err := g.AdmitLink(func() deviceactor.DeviceLoad { return deviceactor.DeviceLoad{Connected: tt.connected} }); (err != nil) != tt.refused {
 			t.Errorf("%+v: %v", tt, err)
 		}
 	}

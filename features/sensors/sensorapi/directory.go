@@ -14,7 +14,7 @@ import (
 	"github.com/gemello/gemello/ingest/mapping"
 )
 
-// Directory implements actors.Sensors. All fields are required.
+// Directory implements deviceactor.Sensors. All fields are required.
 type Directory struct {
 	Store    *store.Store
 	Groups   group.Finder

@@ -1,4 +1,4 @@
-package actors
+package deviceactor
 
 import "github.com/prometheus/client_golang/prometheus"
 

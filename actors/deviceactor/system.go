@@ -1,4 +1,4 @@
-package actors
+package deviceactor
 
 import (
 	"context"
@@ -42,8 +42,8 @@ type Owners interface {
 	TellProcess(process string, p int32, m any) error
 }
 
-// SystemOptions are all that the device actors need from their node. Only Owners, Pools and Registerer may be nil.
-type SystemOptions struct {
+// Options are all that the device actors need from their node. Only Owners, Pools and Registerer may be nil.
+type Options struct {
 	Registry  *registry.Registry
 	Mailboxes Mailboxes
 	Owners    Owners      // nil: this process is alone, and owns all partitions
@@ -73,7 +73,7 @@ type System struct {
 	Connections *Connections
 	Caller      *Caller
 
-	// See [SystemOptions] for these fields.
+	// See [Options] for these fields.
 	registry    *registry.Registry
 	mailboxes   Mailboxes
 	owners      Owners
@@ -93,8 +93,8 @@ type System struct {
 	gatherings gatherings
 }
 
-// NewSystem returns a system without actors or connections. Its retries and other background work end with ctx.
-func NewSystem(ctx context.Context, o SystemOptions) *System {
+// New returns a system without actors or connections. Its retries and other background work end with ctx.
+func New(ctx context.Context, o Options) *System {
 	var base [8]byte
 	rand.Read(base[:])
 

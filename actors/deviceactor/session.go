@@ -1,4 +1,4 @@
-package actors
+package deviceactor
 
 import (
 	"github.com/gemello/gemello/device"
