@@ -1,13 +1,9 @@
 package deviceactor
 
 import (
-	"context"
-	"time"
-
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/gemello/gemello/actors/partition"
-	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/mqtttopic"
 )
@@ -102,32 +98,6 @@ func (d *deviceActor) Receive(ctx actor.Context) {
 // can't be reached.
 func (d *deviceActor) tell(m any) bool { return d.system.tellSession(d.ref, d.current.Session, m) }
 
-// attach makes the connection the session; the one before it is closed (azure-iot-wire
-// 2.1). The gateway has verified the credential against the identity; if that has changed
-// since, it has to do so again.
-func (d *deviceActor) attach(m *attach) *attachReply {
-	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
-	defer cancel()
-	info, err := d.system.lookup(ctx, d.ref)
-	if err != nil {
-		return &attachReply{Err: d.system.codec.Pack(err)}
-	}
-	if info.Identity.ETag != m.ETag || info.Identity.Status != m.Status {
-		return &attachReply{Outdated: true}
-	}
-	if d.current != nil {
-		if d.current.Session != m.Session { // else the answer to an earlier attempt was lost
-			d.tell(&closeSession{ClosedTakenOver})
-		}
-		d.endSession()
-	}
-	d.current = m
-	return &attachReply{Beginning: d.beginSession(info)}
-}
-
-// lookupTimeout bounds how long a device's actor waits for its core.
-const lookupTimeout = 5 * time.Second
-
 func (d *deviceActor) notice(m partition.Notice) {
 	if d.current == nil {
 		return
@@ -140,19 +110,4 @@ func (d *deviceActor) notice(m partition.Notice) {
 	case partition.NoticeIdentity:
 		d.tell(&identityChanged{})
 	}
-}
-
-func (sys *System) lookup(ctx context.Context, ref device.Ref) (deviceInfo, error) {
-	return registry.ReadDevice(ctx, sys.registry, ref.Device, getDeviceInfo{ref})
-}
-
-// SealedIdentity reads an identity with its keys sealed, to verify a credential that comes
-// without a session; ErrNotFound or ErrModuleNotFound. A module's has the status of its
-// device, which decides whether it may connect.
-func (c *Caller) SealedIdentity(ctx context.Context, ref device.Ref) (*device.Identity, error) {
-	info, err := c.system.lookup(ctx, ref)
-	if err != nil {
-		return nil, err
-	}
-	return &info.Identity, nil
 }

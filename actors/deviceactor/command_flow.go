@@ -197,15 +197,3 @@ func (d *deviceActor) commandSettled(m *commandSettled) {
 		d.fetchCommands()
 	}
 }
-
-// SettleDelivery ends a delivery that was made to a session; done runs once, with
-// an error that wraps device.ErrLockLost when the lock is not in force for that session.
-func (c *Connections) SettleDelivery(ref device.Ref, session, lock string, o device.Outcome, a device.Audit, done func(error)) {
-	h := append(devices.SettleHeaders(devices.ControlHeaders(ref, a), lock, o), partition.Header{Key: device.HeaderSession, Value: []byte(session)})
-	ctx, cancel := context.WithTimeout(c.system.ctx, registry.RequestTimeout)
-	c.system.registry.Submit(ctx, device.KindSettle, ref.Device, nil, h, func(r partition.Reply) {
-		cancel()
-		done(r.Err)
-	})
-	c.system.send(ref.String(), &commandSettled{session})
-}

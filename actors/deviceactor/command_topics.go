@@ -2,12 +2,9 @@ package deviceactor
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
-	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/internal/mqtttopic"
 )
 
@@ -19,25 +16,6 @@ import (
 // and the core locks no command with another topic. So filters never enter the device log, a
 // subscription costs no record while the queue is empty, and every other receiver, whose record names
 // no topics, passes these commands by.
-
-// SetFilters tells the device's actor the generic MQTT subscriptions of the session's client. It does
-// not block.
-func (c *Connections) SetFilters(ref device.Ref, session string, filters mqtttopic.Set) {
-	var m *featureChange
-	c.change(ref, session, func(s *sessionAt) {
-		if s.Filters == nil && filters == "" || s.Filters != nil && *s.Filters == filters {
-			return
-		}
-		if s.Filters = nil; filters != "" {
-			s.Filters = new(filters)
-		}
-		s.Changes++
-		m = &featureChange{session, ingest.FeatureCommands, s.Features[ingest.FeatureCommands], s.Changes, s.Filters}
-	})
-	if m != nil {
-		c.system.send(ref.String(), m)
-	}
-}
 
 // matches reports whether one of a session's filters, which may be nil, matches a topic.
 func matches(filters *mqtttopic.Set, topic string) bool {
@@ -54,35 +32,6 @@ func (sys *System) matchingTopics(ctx context.Context, ref device.Ref, filters *
 		}
 	}
 	return topics, err
-}
-
-// QueuedCommands lists the queue of a device or module, oldest first, and says why commands with an
-// MQTT topic wait.
-func (c *Caller) QueuedCommands(ctx context.Context, ref device.Ref) ([]device.QueuedCommand, error) {
-	ctx, cancel := context.WithTimeout(ctx, registry.RequestTimeout)
-	defer cancel()
-	queue, err := c.system.registry.Commands(ctx, ref)
-	if err != nil {
-		return nil, err
-	}
-	list := make([]device.QueuedCommand, len(queue))
-	var session *callableReply
-	for i, command := range queue {
-		if list[i].Command = command; command.Topic == "" || command.Locked() {
-			continue
-		}
-		if session == nil {
-			if session, err = ask[*callableReply](ctx, c.system, ref, &callable{}); err != nil {
-				return nil, fmt.Errorf("%w: %w", device.ErrUnavailable, err)
-			}
-		}
-		if !session.Connected {
-			list[i].Waits = "the device is not connected"
-		} else if !matches(session.Filters, command.Topic) {
-			list[i].Waits = noSubscription(session.Filters)
-		}
-	}
-	return list, nil
 }
 
 // noSubscription says why a connected device does not receive a topic.

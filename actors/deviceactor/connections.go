@@ -4,95 +4,33 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/rowtable"
 )
 
-// Reasons that a device actor closes a session for.
-const (
-	ClosedTakenOver = "taken_over" // a newer connection of the same device
-	ClosedDisabled  = "disabled"   // the credential is no longer good
-	ClosedMoved     = "moved"      // the client has missed something and has to connect again
-	ClosedAside     = "aside"      // the node has stepped aside, and the client has to connect to another
-)
+// Connections are the clients that are connected to this process. Their device actors know
+// them by their session IDs alone, and may be in another process.
+//
+// Each connection is a row in the table of its device's partition, so the move of one partition does
+// not visit the connections of the others. The row's key is the session ID, and its text has the other
+// strings of a sessionAt. Rows move, so nothing outside this file keeps a pointer to a row.
+type Connections struct {
+	system   *System
+	limit    func(connected int) int // see Options.DeviceLimit
+	presence presenceRetries
+	refusals deviceRefusals
 
-// Session is the live connection of a device as its actor sees it. The methods
-// never block and are called from the actor's goroutine.
-type Session interface {
-	Close(reason string)
-	DesiredChanged(version int64, patch []byte)
-	// Method sends a method's request; false: it can't reach the client.
-	Method(rid, name string, payload []byte) bool
-	// Command sends a command; false: it can't reach the client for now.
-	Command(ingest.Command) bool
+	mu          sync.Mutex // guards the following; only Options.DeviceLimit and the clock are called under it
+	byPartition map[int32]*rowtable.Table[connection]
+	telling     map[int32]context.CancelFunc // ends what is being told about sessions, by partition
+	admitted    int                          // connections that count toward the device limit
 }
 
-// Client is a connection that has shown a credential.
-type Client interface {
-	Session
-	// Check verifies the credential against the identity, whose keys are sealed. It runs again
-	// whenever the identity changes.
-	Check(*device.Identity) error
-}
-
-// Recorder is a Client whose connection is recorded in the log.
-type Recorder interface {
-	// Record appends that the connection has begun. It runs again when the log says something
-	// else. offset is that of the record.
-	Record(done func(offset int64, err error))
-}
-
-// Attachment asks to make a connection the device's session.
-type Attachment struct {
-	ID     string // of the session, unique over all nodes and restarts
-	Client Client
-
-	// Expiry is how many seconds the session outlives the connection: 0 ends it
-	// with it, device.NeverExpires keeps it. Clean ends an earlier one.
-	Expiry uint32
-	Clean  bool
-	// Commands is how many the client takes before it has settled one, if that is less
-	// than the hub would send; 0: it doesn't say.
-	Commands int
-	// Begin, when not nil, is told what the connection begins with before Attach returns.
-	Begin func(Beginning)
-}
-
-// deliver gives a connection what its actor tells it. It is false when that can't reach the
-// client.
-func (c *Connections) deliver(ref device.Ref, id string, m any) bool {
-	client := c.get(ref, id)
-	if client == nil {
-		return false
-	}
-	switch m := m.(type) {
-	case *closeSession:
-		c.change(ref, id, func(s *sessionAt) { s.closed = true })
-		client.Close(m.Reason)
-	case *desiredChanged:
-		// An owner that goes on after another tells some changes again.
-		old := int64(0)
-		c.change(ref, id, func(s *sessionAt) { old, s.Desired = s.Desired, max(s.Desired, m.Version) })
-		if m.Version > old {
-			client.DesiredChanged(m.Version, m.Patch)
-		}
-	case *methodRequest:
-		return client.Method(m.RID, m.Name, m.Payload)
-	case *ingest.TopicRequest:
-		session, ok := client.(ingest.TopicSession)
-		return ok && session.Request(*m)
-	case *ingest.Command:
-		return client.Command(*m)
-	case *identityChanged:
-		go c.verify(ref, id, client)
-	case *recordAgain:
-		c.record(ref, id, client)
-	case *resumeAgain:
-		c.announceOne(ref, id)
-	}
-	return true
-}
+// errSteppedAside refuses a device's connection.
+var errSteppedAside = fmt.Errorf("this node cannot reach the rest of the cluster; connect to another node%.0w", device.ErrUnavailable)
 
 // maxAttachTries is how often a credential is verified again because the identity was changed
 // meanwhile.
@@ -175,5 +113,37 @@ func (c *Connections) DetachWith(ref device.Ref, session string, expiry *uint32)
 	c.system.send(ref.String(), &detach{session, c.system.now(), expiry})
 }
 
-// errSteppedAside refuses a device's connection.
-var errSteppedAside = fmt.Errorf("this node cannot reach the rest of the cluster; connect to another node%.0w", device.ErrUnavailable)
+// deliver gives a connection what its actor tells it. It is false when that can't reach the
+// client.
+func (c *Connections) deliver(ref device.Ref, id string, m any) bool {
+	client := c.get(ref, id)
+	if client == nil {
+		return false
+	}
+	switch m := m.(type) {
+	case *closeSession:
+		c.change(ref, id, func(s *sessionAt) { s.closed = true })
+		client.Close(m.Reason)
+	case *desiredChanged:
+		// An owner that goes on after another tells some changes again.
+		old := int64(0)
+		c.change(ref, id, func(s *sessionAt) { old, s.Desired = s.Desired, max(s.Desired, m.Version) })
+		if m.Version > old {
+			client.DesiredChanged(m.Version, m.Patch)
+		}
+	case *methodRequest:
+		return client.Method(m.RID, m.Name, m.Payload)
+	case *ingest.TopicRequest:
+		session, ok := client.(ingest.TopicSession)
+		return ok && session.Request(*m)
+	case *ingest.Command:
+		return client.Command(*m)
+	case *identityChanged:
+		go c.verify(ref, id, client)
+	case *recordAgain:
+		c.record(ref, id, client)
+	case *resumeAgain:
+		c.announceOne(ref, id)
+	}
+	return true
+}

@@ -1,32 +1,12 @@
 package deviceactor
 
 import (
-	"context"
 	"strings"
-	"sync"
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/mqtttopic"
 	"github.com/gemello/gemello/internal/rowtable"
 )
-
-// Connections are the clients that are connected to this process. Their device actors know
-// them by their session IDs alone, and may be in another process.
-//
-// Each connection is a row in the table of its device's partition, so the move of one partition does
-// not visit the connections of the others. The row's key is the session ID, and its text has the other
-// strings of a sessionAt. Rows move, so nothing outside this file keeps a pointer to a row.
-type Connections struct {
-	system   *System
-	limit    func(connected int) int // see Options.DeviceLimit
-	presence presenceRetries
-	refusals deviceRefusals
-
-	mu          sync.Mutex // guards the following; only Options.DeviceLimit and the clock are called under it
-	byPartition map[int32]*rowtable.Table[connection]
-	telling     map[int32]context.CancelFunc // ends what is being told about sessions, by partition
-	admitted    int                          // connections that count toward the device limit
-}
 
 // connection is a client, and what its actor knows or must be told again. See sessionAt for the fields.
 type connection struct {

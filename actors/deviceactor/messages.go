@@ -3,7 +3,6 @@ package deviceactor
 import (
 	"time"
 
-	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/actors/wire"
 	"github.com/gemello/gemello/device"
@@ -164,39 +163,3 @@ type (
 		Payload   []byte
 	}
 )
-
-// getDeviceInfo reads what a connection needs to know of its device or module. The
-// identity of a module has the status of its device, which decides whether it may connect. A module of a
-// revoked device counts as disabled.
-type getDeviceInfo struct{ Ref device.Ref }
-
-type deviceInfo struct {
-	Identity   device.Identity
-	Presence   device.Presence
-	Persistent *device.PersistentSession // not to be changed
-	Desired    int64                     // version of the desired properties
-	Session    string                    // of the newest connection
-}
-
-func (q getDeviceInfo) Serve(c *devices.Core) (deviceInfo, error) {
-	var info deviceInfo
-	d, err := c.Get(q.Ref)
-	if err != nil {
-		return info, err
-	}
-	owner := d
-	if d != nil && q.Ref.Module != "" {
-		if owner, err = c.Get(device.Ref{Device: q.Ref.Device}); err != nil {
-			return info, err
-		}
-	}
-	if d == nil || owner == nil {
-		return info, q.Ref.NotFound()
-	}
-	info = deviceInfo{d.Identity, d.Presence, d.Persistent, d.Twin.Desired.Version, d.Session}
-	info.Identity.Status = owner.Identity.Status
-	if q.Ref.Module != "" && owner.Identity.Issued.IsRevoked() {
-		info.Identity.Status, info.Identity.Issued = device.Disabled, owner.Identity.Issued
-	}
-	return info, nil
-}

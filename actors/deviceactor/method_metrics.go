@@ -1,6 +1,13 @@
 package deviceactor
 
-import "github.com/prometheus/client_golang/prometheus"
+import (
+	"context"
+	"errors"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/gemello/gemello/device"
+)
 
 // methodMetrics are those of direct methods.
 type methodMetrics struct {
@@ -22,4 +29,25 @@ func newMethodMetrics(r prometheus.Registerer) *methodMetrics {
 		prometheus.WrapRegistererWithPrefix("gemello_", r).MustRegister(m.calls, m.dropped, m.inFlight, m.seconds)
 	}
 	return m
+}
+
+// methodResult is the label of a call's end.
+func methodResult(err error) string {
+	for _, r := range [...]struct {
+		err  error
+		name string
+	}{
+		{device.ErrNotOnline, "not_online"}, {device.ErrConnection, "connection_closed"}, {device.ErrNoAnswer, "no_answer"},
+		{device.ErrBadAnswer, "bad_answer"}, {device.ErrNotFound, "not_found"}, {device.ErrModuleNotFound, "not_found"}, {device.ErrBusy, "busy"},
+		{device.ErrArgument, "invalid"}, {device.ErrFormat, "invalid"}, {device.ErrTooLarge, "invalid"},
+		{context.Canceled, "canceled"}, {context.DeadlineExceeded, "canceled"},
+	} {
+		if errors.Is(err, r.err) {
+			return r.name
+		}
+	}
+	if err != nil {
+		return "unavailable"
+	}
+	return "answered"
 }

@@ -1,8 +1,6 @@
 package deviceactor
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -10,22 +8,12 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/internal/pause"
-	"github.com/gemello/gemello/internal/share"
 )
 
 // methodsPerDevice bounds the calls of one device, waiting for it or under way.
 // It is below the device actor's mailbox, so that their answers fit.
 const methodsPerDevice = 64
-
-// newMethodPool returns the pool for the payloads of all calls that this node holds.
-func newMethodPool(r *share.Registry) *share.Pool {
-	return r.New(share.Options{
-		Name: "method-calls", What: "direct method calls", Bytes: true, Size: 64 << 20, Reserved: 8 << 20, Largest: device.MaxMethodPayload + methodOverhead,
-	})
-}
 
 // methodOverhead is what a call counts for beside its payload, in bytes.
 const methodOverhead = 512
@@ -221,171 +209,8 @@ func (q *methodQueue) stop() {
 	}
 }
 
-// Callable reports whether a call of a method would be sent at once, on an MQTT topic unless topic is
-// empty. The error is device.ErrNotFound, ErrModuleNotFound, or that of asking.
-func (c *Caller) Callable(ctx context.Context, ref device.Ref, topic string) (bool, error) {
-	ctx, cancel := context.WithTimeout(ctx, registry.RequestTimeout)
-	defer cancel()
-	r, err := ask[*callableReply](ctx, c.system, ref, &callable{topic})
-	if err != nil {
-		return false, fmt.Errorf("%w: %w", device.ErrUnavailable, err)
-	}
-	if r.Yes {
-		return true, nil
-	}
-	_, err = c.SealedIdentity(ctx, ref)
-	return false, err
-}
-
-// InvokeMethod has a device or module run a method and returns its answer. The errors are
-// those of MethodCall.Check, device.ErrNotFound, ErrNotOnline, ErrConnection,
-// ErrNoAnswer, ErrBadAnswer, or device.ErrBusy and device.ErrUnavailable. When ctx ends first
-// the device may have run the method all the same.
-func (c *Caller) InvokeMethod(ctx context.Context, ref device.Ref, call device.MethodCall) (device.MethodResult, error) {
-	start := c.system.now()
-	c.system.metrics.inFlight.Inc()
-	r, err := c.invokeMethod(ctx, ref, call)
-	c.system.metrics.inFlight.Dec()
-	c.system.metrics.calls.WithLabelValues(methodResult(err)).Inc()
-	if err != nil {
-		return device.MethodResult{}, fmt.Errorf("the direct method call to device %s failed: %w", ref, err)
-	}
-	c.system.metrics.seconds.Observe(c.system.now().Sub(start).Seconds())
-	return r, nil
-}
-
-func (c *Caller) invokeMethod(ctx context.Context, ref device.Ref, call device.MethodCall) (device.MethodResult, error) {
-	none := device.MethodResult{}
-	if err := call.Check(); err != nil {
-		return none, err
-	}
-	if call.Topic != "" {
-		if err := c.topicsReady(); err != nil {
-			return none, err
-		}
-	}
-	if err := c.CheckCall(ctx, ref, "", false); err != nil {
-		return none, err
-	}
-	memory, err := c.methodBytes.Take(share.FromContext(ctx), int64(len(call.Payload)+methodOverhead))
-	if err != nil {
-		return none, fmt.Errorf("%w: %w", device.ErrBusy, err)
-	}
-	defer memory.Release()
-	if call.ConnectTimeout > 0 {
-		// Nobody waits for a device that does not exist.
-		if _, err := c.SealedIdentity(ctx, ref); err != nil {
-			return none, err
-		}
-	}
-	r, err := c.askToInvoke(ctx, ref, call)
-	if err == nil && r.Stalled {
-		r, err = c.invokeAfterStall(ctx, ref, call, r)
-	}
-	if err != nil {
-		return none, err
-	}
-	failed := c.system.codec.Unpack(r.Err)
-	if errors.Is(failed, device.ErrNotOnline) && call.ConnectTimeout <= 0 {
-		if _, err := c.SealedIdentity(ctx, ref); err != nil {
-			return none, err
-		}
-	}
-	if failed != nil {
-		return none, failed
-	}
-	if call.Topic != "" && len(r.Payload) <= device.MaxMethodPayload {
-		r.Payload = device.TopicResponse(r.Payload)
-	}
-	return device.ReadMethodResult(r.Status, r.Payload)
-}
-
-// askToInvoke hands a call to the device's actor and waits for the end of the call.
-func (c *Caller) askToInvoke(ctx context.Context, ref device.Ref, call device.MethodCall) (*invoked, error) {
-	// The actor keeps the time; this is for the case that its messages are lost.
-	limit, cancel := context.WithTimeout(ctx, call.ConnectTimeout+call.ResponseTimeout+methodGrace)
-	defer cancel()
-	r, err := ask[*invoked](limit, c.system, ref, &invoke{call})
-	switch {
-	case err == nil:
-		return r, nil
-	case ctx.Err() != nil:
-		return nil, ctx.Err()
-	case errors.Is(err, context.DeadlineExceeded):
-		return nil, device.ErrNoAnswer
-	case isBusy(err):
-		return nil, fmt.Errorf("%w: the device has too many pending operations; try again later", device.ErrBusy)
-	}
-	return nil, fmt.Errorf("%w: %w", device.ErrUnavailable, err)
-}
-
-// stallPause separates the attempts to send a call whose partition does not commit.
-const stallPause = 50 * time.Millisecond
-
-// invokeAfterStall waits up to moveWithin for the partition's next commit, then sends a call that
-// the actor refused with the reply r. It returns the last refusal if no commit comes.
-//
-// The caller waits, not the actor, because the partition may move meanwhile and the call must
-// then go to the new owner. A refused call never reached the device, so no method runs twice.
-func (c *Caller) invokeAfterStall(ctx context.Context, ref device.Ref, call device.MethodCall, r *invoked) (*invoked, error) {
-	wait, cancel := context.WithTimeout(ctx, c.system.moveWithin)
-	defer cancel()
-	for r.Stalled && pause.For(wait, stallPause) {
-		// A core answers reads only while its commits are recent, so this read returns after the next one.
-		_, err := c.SealedIdentity(wait, ref)
-		if errors.Is(err, device.ErrNotFound) || errors.Is(err, device.ErrModuleNotFound) {
-			return nil, err
-		}
-		if err != nil {
-			continue
-		}
-		if r, err = c.askToInvoke(ctx, ref, call); err != nil {
-			return nil, err
-		}
-	}
-	if r.Stalled && ctx.Err() != nil {
-		return nil, ctx.Err()
-	}
-	return r, nil
-}
-
-// MaxMethodTime is the longest that a call of a method may take.
-const MaxMethodTime = device.MaxConnectTimeout + device.MaxResponseTimeout + methodGrace
-
-// methodGrace is how much later than the device actor its caller gives up.
-const methodGrace = 5 * time.Second
-
-// MethodResponse is a device's answer to a method.
-func (c *Connections) MethodResponse(ref device.Ref, rid string, status int, payload []byte) {
-	if len(payload) > device.MaxMethodPayload {
-		payload = payload[:device.MaxMethodPayload+1] // enough to be refused
-	}
-	c.system.send(ref.String(), &methodAnswer{rid, status, payload})
-}
-
 // nextRID makes the id of a call, which no earlier call of this or another life
 // of a node is likely to have had: a device may answer after a restart.
 func (sys *System) nextRID() string {
 	return strconv.FormatUint(sys.methodBase+sys.methodSeq.Add(1), 36)
-}
-
-// methodResult is the label of a call's end.
-func methodResult(err error) string {
-	for _, r := range [...]struct {
-		err  error
-		name string
-	}{
-		{device.ErrNotOnline, "not_online"}, {device.ErrConnection, "connection_closed"}, {device.ErrNoAnswer, "no_answer"},
-		{device.ErrBadAnswer, "bad_answer"}, {device.ErrNotFound, "not_found"}, {device.ErrModuleNotFound, "not_found"}, {device.ErrBusy, "busy"},
-		{device.ErrArgument, "invalid"}, {device.ErrFormat, "invalid"}, {device.ErrTooLarge, "invalid"},
-		{context.Canceled, "canceled"}, {context.DeadlineExceeded, "canceled"},
-	} {
-		if errors.Is(err, r.err) {
-			return r.name
-		}
-	}
-	if err != nil {
-		return "unavailable"
-	}
-	return "answered"
 }

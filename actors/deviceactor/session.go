@@ -1,15 +1,39 @@
 package deviceactor
 
 import (
+	"context"
+
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
-	"github.com/gemello/gemello/internal/mqtttopic"
 )
 
 const (
 	featureMethods = ingest.FeatureMethods
 	featureCount   = ingest.Features
 )
+
+// attach makes the connection the session; the one before it is closed (azure-iot-wire
+// 2.1). The gateway has verified the credential against the identity; if that has changed
+// since, it has to do so again.
+func (d *deviceActor) attach(m *attach) *attachReply {
+	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
+	defer cancel()
+	info, err := d.system.lookup(ctx, d.ref)
+	if err != nil {
+		return &attachReply{Err: d.system.codec.Pack(err)}
+	}
+	if info.Identity.ETag != m.ETag || info.Identity.Status != m.Status {
+		return &attachReply{Outdated: true}
+	}
+	if d.current != nil {
+		if d.current.Session != m.Session { // else the answer to an earlier attempt was lost
+			d.tell(&closeSession{ClosedTakenOver})
+		}
+		d.endSession()
+	}
+	d.current = m
+	return &attachReply{Beginning: d.beginSession(info)}
+}
 
 // feature notes what the client of the current session has subscribed to.
 func (d *deviceActor) feature(m *featureChange) {
@@ -41,17 +65,43 @@ func (d *deviceActor) endSession() {
 	d.methods.sessionEnded()
 }
 
-// Ready tells the device's actor what the session's client has subscribed to. It
-// does not block.
-func (c *Connections) Ready(ref device.Ref, session string, f ingest.Feature, on bool) {
-	change := 0
-	var filters *mqtttopic.Set
-	c.change(ref, session, func(s *sessionAt) {
-		if f < featureCount {
-			s.Features[f] = on
-		}
-		s.Changes++
-		change, filters = s.Changes, s.Filters
-	})
-	c.system.send(ref.String(), &featureChange{session, f, on, change, filters})
+// recorded notes where in the log a connection has begun. The actor says which connection
+// is the current one; if the log has them in another order, the current one is noted again.
+func (d *deviceActor) recorded(m *recorded) {
+	if d.current != nil && d.current.Session == m.Session {
+		d.offset = m.Offset
+		d.fetchCommands() // if it was noted again, the core had taken them back
+	} else {
+		d.newest = max(d.newest, m.Offset)
+		d.unknown(m.Session)
+	}
+	if d.current != nil && d.offset > 0 && d.offset < d.newest {
+		d.newest = 0
+		d.tell(&recordAgain{})
+	}
+}
+
+// unknown is called when something is told of a session that is not the current one. If it
+// is alive, its gateway was not heard when it told the sessions of the partition.
+func (d *deviceActor) unknown(session string) {
+	if d.system.owners != nil {
+		d.system.tellSession(d.ref, session, &resumeAgain{})
+	}
+}
+
+// sessionOrphaned tells an actor that its device did not reconnect after the process of its session
+// had died. That process sent no detach, so the actor would otherwise stay in memory forever.
+type sessionOrphaned struct{}
+
+// ReleaseOrphan lets the actor of a device end, after the process of its session has died.
+func (sys *System) ReleaseOrphan(ref device.Ref) {
+	if err := sys.mailboxes.Notify(ref.String(), &sessionOrphaned{}); err != nil {
+		sys.registry.CountRefused()
+	}
+}
+
+func (d *deviceActor) sessionOrphaned() {
+	if d.current != nil && !d.system.alive(d.current.Session) {
+		d.endSession()
+	}
 }

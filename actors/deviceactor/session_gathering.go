@@ -8,6 +8,11 @@ import (
 	"github.com/gemello/gemello/device"
 )
 
+const (
+	gatherWithin = 10 * time.Second // how long a new owner waits for the next batch of sessions
+	maxHeld      = 16 << 10         // notices of a partition whose sessions are not all known
+)
+
 // gathering is the first time of a partition in this process, until all processes have told
 // which sessions they have there. Methods that are called meanwhile wait, and changes of
 // desired properties are kept for the sessions that are still to come.

@@ -1,12 +1,9 @@
 package deviceactor
 
 import (
-	"context"
-	"fmt"
 	"time"
 
 	"github.com/gemello/gemello/actors/host"
-	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/device"
 )
@@ -19,16 +16,6 @@ type sessionState struct {
 	expiry         uint32 // 0: it ends with its connection
 	subscriptions  string
 	disconnectedAt time.Time // when its last connection ended
-}
-
-// Beginning is what a connection begins with.
-type Beginning struct {
-	// Resumed says that an earlier session goes on, with these subscriptions.
-	Resumed       bool
-	Subscriptions string
-	// Ends says that a persistent session is over. A crash would bring it back
-	// until the record of the connection is in the log.
-	Ends bool
 }
 
 // beginSession decides what the current connection goes on with.
@@ -74,24 +61,4 @@ func (d *deviceActor) subscriptionsUnknown(m *subscriptionsUnknown) {
 	if d.current != nil && d.current.Session == m.Session {
 		d.session.generation = ""
 	}
-}
-
-// KeepSubscriptions makes what the client of a session has subscribed to outlive
-// the connection and this process. The error wraps devices.ErrSession when the
-// session is not the current one or ends with its connection.
-func (c *Connections) KeepSubscriptions(ctx context.Context, ref device.Ref, session, subscriptions string) error {
-	r, err := ask[*reply](ctx, c.system, ref, &subscriptionsChanged{session, subscriptions})
-	if err == nil {
-		err = c.system.codec.Unpack(r.Err)
-	}
-	if err != nil {
-		return fmt.Errorf("cannot save the MQTT subscriptions of %s: %w", ref, err)
-	}
-	h := append(devices.ControlHeaders(ref, device.Audit{Actor: "device:" + ref.String()}),
-		partition.Header{Key: device.HeaderSession, Value: []byte(session)})
-	if _, err := c.system.registry.Call(ctx, device.KindSubscribed, ref.Device, []byte(subscriptions), h); err != nil {
-		c.system.send(ref.String(), &subscriptionsUnknown{session})
-		return err
-	}
-	return nil
 }

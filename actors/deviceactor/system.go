@@ -12,6 +12,7 @@ import (
 
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/actors/wire"
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/rowtable"
 	"github.com/gemello/gemello/internal/share"
 )
@@ -120,11 +121,12 @@ func New(ctx context.Context, o Options) *System {
 	return sys
 }
 
-// Caller calls devices for the service side, such as the API and jobs. A device may be connected to any
-// process of the hub. A Caller is safe for concurrent use.
-type Caller struct {
-	system      *System
-	topicsReady func() error
-	methodBytes *share.Pool // of the payloads of calls in flight
-	sensors     atomic.Pointer[Sensors]
+// alive reports whether the process of a session is a member.
+func (sys *System) alive(session string) bool {
+	return sys.owners == nil || sys.owners.Live(registry.ProcessOf(session))
+}
+
+// has reports whether this process has the partition of a device.
+func (sys *System) has(ref device.Ref) bool {
+	return sys.owners == nil || sys.owners.Here(sys.registry.PartitionOf(ref.Device))
 }
