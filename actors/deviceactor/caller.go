@@ -42,6 +42,7 @@ func (c *Caller) Callable(ctx context.Context, ref device.Ref, topic string) (bo
 	if r.Yes {
 		return true, nil
 	}
+
 	_, err = c.SealedIdentity(ctx, ref)
 	return false, err
 }
@@ -55,17 +56,21 @@ func (c *Caller) QueuedCommands(ctx context.Context, ref device.Ref) ([]device.Q
 	if err != nil {
 		return nil, err
 	}
+
 	list := make([]device.QueuedCommand, len(queue))
 	var session *callableReply
 	for i, command := range queue {
-		if list[i].Command = command; command.Topic == "" || command.Locked() {
+		list[i].Command = command
+		if command.Topic == "" || command.Locked() {
 			continue
 		}
+
 		if session == nil {
 			if session, err = ask[*callableReply](ctx, c.system, ref, &callable{}); err != nil {
 				return nil, fmt.Errorf("%w: %w", device.ErrUnavailable, err)
 			}
 		}
+
 		if !session.Connected {
 			list[i].Waits = "the device is not connected"
 		} else if !matches(session.Filters, command.Topic) {

@@ -33,6 +33,7 @@ func (c *Caller) InvokeMethod(ctx context.Context, ref device.Ref, call device.M
 	c.system.metrics.inFlight.Inc()
 	r, err := c.invokeMethod(ctx, ref, call)
 	c.system.metrics.inFlight.Dec()
+
 	c.system.metrics.calls.WithLabelValues(methodResult(err)).Inc()
 	if err != nil {
 		return device.MethodResult{}, fmt.Errorf("the direct method call to device %s failed: %w", ref, err)
@@ -43,28 +44,23 @@ func (c *Caller) InvokeMethod(ctx context.Context, ref device.Ref, call device.M
 
 func (c *Caller) invokeMethod(ctx context.Context, ref device.Ref, call device.MethodCall) (device.MethodResult, error) {
 	none := device.MethodResult{}
-	if err := call.Check(); err != nil {
+	if err := c.checkMethod(ctx, ref, &call); err != nil {
 		return none, err
 	}
-	if call.Topic != "" {
-		if err := c.topicsReady(); err != nil {
-			return none, err
-		}
-	}
-	if err := c.CheckCall(ctx, ref, "", false); err != nil {
-		return none, err
-	}
+
 	memory, err := c.methodBytes.Take(share.FromContext(ctx), int64(len(call.Payload)+methodOverhead))
 	if err != nil {
 		return none, fmt.Errorf("%w: %w", device.ErrBusy, err)
 	}
 	defer memory.Release()
+
 	if call.ConnectTimeout > 0 {
 		// Nobody waits for a device that does not exist.
 		if _, err := c.SealedIdentity(ctx, ref); err != nil {
 			return none, err
 		}
 	}
+
 	r, err := c.askToInvoke(ctx, ref, call)
 	if err == nil && r.Stalled {
 		r, err = c.invokeAfterStall(ctx, ref, call, r)
@@ -72,8 +68,10 @@ func (c *Caller) invokeMethod(ctx context.Context, ref device.Ref, call device.M
 	if err != nil {
 		return none, err
 	}
+
 	failed := c.system.codec.Unpack(r.Err)
 	if errors.Is(failed, device.ErrNotOnline) && call.ConnectTimeout <= 0 {
+		// The actor cannot tell a device that is offline from one that does not exist.
 		if _, err := c.SealedIdentity(ctx, ref); err != nil {
 			return none, err
 		}
@@ -81,10 +79,24 @@ func (c *Caller) invokeMethod(ctx context.Context, ref device.Ref, call device.M
 	if failed != nil {
 		return none, failed
 	}
+
 	if call.Topic != "" && len(r.Payload) <= device.MaxMethodPayload {
 		r.Payload = device.TopicResponse(r.Payload)
 	}
 	return device.ReadMethodResult(r.Status, r.Payload)
+}
+
+// checkMethod refuses a call that is invalid, or that cannot reach the device.
+func (c *Caller) checkMethod(ctx context.Context, ref device.Ref, call *device.MethodCall) error {
+	if err := call.Check(); err != nil {
+		return err
+	}
+	if call.Topic != "" {
+		if err := c.topicsReady(); err != nil {
+			return err
+		}
+	}
+	return c.CheckCall(ctx, ref, "", false)
 }
 
 // askToInvoke hands a call to the device's actor and waits for the end of the call.
@@ -92,6 +104,7 @@ func (c *Caller) askToInvoke(ctx context.Context, ref device.Ref, call device.Me
 	// The actor keeps the time; this is for the case that its messages are lost.
 	limit, cancel := context.WithTimeout(ctx, call.ConnectTimeout+call.ResponseTimeout+methodGrace)
 	defer cancel()
+
 	r, err := ask[*invoked](limit, c.system, ref, &invoke{call})
 	switch {
 	case err == nil:
@@ -117,10 +130,11 @@ const stallPause = 50 * time.Millisecond
 func (c *Caller) invokeAfterStall(ctx context.Context, ref device.Ref, call device.MethodCall, r *invoked) (*invoked, error) {
 	wait, cancel := context.WithTimeout(ctx, c.system.moveWithin)
 	defer cancel()
+
 	for r.Stalled && pause.For(wait, stallPause) {
 		// A core answers reads only while its commits are recent, so this read returns after the next one.
 		_, err := c.SealedIdentity(wait, ref)
-		if errors.Is(err, device.ErrNotFound) || errors.Is(err, device.ErrModuleNotFound) {
+		if isNotFound(err) {
 			return nil, err
 		}
 		if err != nil {
@@ -130,6 +144,7 @@ func (c *Caller) invokeAfterStall(ctx context.Context, ref device.Ref, call devi
 			return nil, err
 		}
 	}
+
 	if r.Stalled && ctx.Err() != nil {
 		return nil, ctx.Err()
 	}

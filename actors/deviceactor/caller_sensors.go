@@ -43,7 +43,14 @@ func (c *Caller) CheckCall(ctx context.Context, ref device.Ref, condition string
 	if err := c.Sensors().CheckUnshared(ctx, condition, ref.Device); err != nil {
 		return err
 	}
-	if s, err := c.Sensor(ctx, ref); s == nil || s.Connects || (pollable && s.MayPoll) {
+
+	s, err := c.Sensor(ctx, ref)
+	switch {
+	case s == nil: // no sensor, or the lookup failed
+		return err
+	case s.Connects: // the call can use the sensor's direct connection
+		return err
+	case pollable && s.MayPoll: // the sensor can fetch the message over HTTPS
 		return err
 	}
 	return fmt.Errorf("%w: %s is a sensor without a connection of its own, so it receives no messages or method calls; send to its gateway, or use gemello device set with a field that has 'write: topic.TOPIC'", device.ErrArgument, ref)

@@ -65,53 +65,37 @@ const (
 // flight. A full window, or a receive without a reply, blocks no longer than half the time
 // of a lock: commands that a client does not settle return to the queue.
 func (d *deviceActor) fetchCommands() {
-	f := &d.commands
-	if d.current == nil || !d.features[ingest.FeatureCommands] && d.filters == nil {
+	subscribed := d.features[ingest.FeatureCommands] || d.filters != nil
+	if d.current == nil || !subscribed {
 		return
 	}
-	now, window := d.system.now(), d.commandWindow()
-	if (f.fetching || f.unsettled >= window) && now.Sub(f.fetchedAt) < d.system.commandLock/2 {
+
+	f := &d.commands
+	now := d.system.now()
+	window := d.commandWindow()
+	full := f.unsettled >= window
+	overdue := now.Sub(f.fetchedAt) >= d.system.commandLock/2
+	if (f.fetching || full) && !overdue {
 		f.more = true
 		return
 	}
-	if f.unsettled >= window {
+
+	if full {
 		f.unsettled = 0
 	}
-	f.fetching, f.more, f.fetchedAt = true, false, now
-	sys, ref, session, filters := d.system, d.ref, d.current.Session, d.filters
+	f.fetching = true
+	f.more = false
+	f.fetchedAt = now
+
 	room := int64(window - f.unsettled)
-	if filters == nil {
-		sys.receiveCommands(ref, session, room, device.Receiver{})
+	if d.filters == nil {
+		d.system.receiveCommands(d.ref, d.current.Session, room, device.Receiver{})
 		return
 	}
+
+	// The actor must not wait for the core. The read ends with the node.
 	to := device.Receiver{OnlyTopics: !d.features[ingest.FeatureCommands]}
-	go func() { // the actor must not wait for the core; the read ends with the node
-		ctx, cancel := context.WithTimeout(sys.ctx, registry.RequestTimeout)
-		defer cancel()
-		var err error
-		if to.Topics, err = sys.matchingTopics(ctx, ref, filters); err != nil || to.OnlyTopics && len(to.Topics) == 0 {
-			sys.send(ref.String(), &commandsReceived{Session: session, Err: sys.codec.Pack(err)})
-			return
-		}
-		sys.send(ref.String(), &topicsMatched{session, room, to})
-	}()
-}
-
-// topicsMatched tells the actor which topics in the queue a session has subscribed to.
-type topicsMatched struct {
-	session string
-	room    int64
-	to      device.Receiver
-}
-
-func (*topicsMatched) toItself() {}
-
-// topicsMatched continues a fetch, unless the session has ended meanwhile. A receive for that session could
-// follow the record of the next connection, which would then wait for the commands until their locks end.
-func (d *deviceActor) topicsMatched(m *topicsMatched) {
-	if d.current != nil && d.current.Session == m.session {
-		d.system.receiveCommands(d.ref, m.session, m.room, m.to)
-	}
+	go d.system.matchTopics(d.ref, d.filters, &topicsMatched{session: d.current.Session, room: room, to: to})
 }
 
 // receiveCommands has the core lock up to room commands for a session, and sends them to its actor.
@@ -120,28 +104,33 @@ func (sys *System) receiveCommands(ref device.Ref, session string, room int64, t
 	h := append(devices.ReceiveHeaders(ref, device.Audit{Actor: "device:" + ref.String()}, room, sys.commandLock),
 		partition.Header{Key: device.HeaderSession, Value: []byte(session)})
 	body, h := devices.ForReceiver(h, to)
+
 	sys.registry.Submit(ctx, device.KindReceive, ref.Device, body, h, func(r partition.Reply) {
 		cancel()
 		sys.send(ref.String(), &commandsReceived{Session: session, Commands: r.Commands, Waiting: r.Count, Err: sys.codec.Pack(r.Err)})
 	})
 }
 
+// commandsReceived sends the commands that the core has locked to the current connection.
 func (d *deviceActor) commandsReceived(m *commandsReceived) {
-	f := &d.commands
-	if d.current == nil || d.current.Session != m.Session {
-		// The core has taken them back, or will when their locks end.
-		if sys, entity := d.system, d.ref.String(); sys.owners != nil && m.Tries < maxUnknownTries && sys.IsGathering(sys.registry.PartitionOf(d.ref.Device)) {
+	if !d.isCurrent(m.Session) {
+		// Unless the session is still to be announced, the core has taken the commands back, or will
+		// when their locks end.
+		if m.Tries < maxUnknownTries && d.mayHaveUnknownSession() {
 			again := *m
 			again.Tries++
-			time.AfterFunc(unknownRetry, func() { sys.send(entity, &again) })
+			d.system.sendAfter(unknownRetry, d.ref.String(), &again)
 		}
 		return
 	}
+
+	f := &d.commands
 	f.fetching = false
 	if err := d.system.codec.Unpack(m.Err); err != nil {
 		d.fetchLater(err)
 		return
 	}
+
 	f.failing = false
 	f.unsettled += len(m.Commands)
 	f.more = f.more || m.Waiting > 0
@@ -152,6 +141,7 @@ func (d *deviceActor) commandsReceived(m *commandsReceived) {
 			Sequence: c.Sequence, Enqueued: c.Enqueued, Deliveries: c.Deliveries,
 		})
 	}
+
 	if f.more {
 		d.fetchCommands()
 	}
@@ -168,14 +158,15 @@ func (*fetchAgain) toItself() {}
 // fetchLater schedules another receive. A failed receive may have locked nothing, and then no lock would
 // time out to announce the commands again.
 func (d *deviceActor) fetchLater(err error) {
-	sys, entity := d.system, d.ref.String()
+	entity := d.ref.String()
 	if !d.commands.failing {
-		sys.logger.Warn("cannot fetch a device's cloud-to-device messages; trying again", "device", entity, "err", err)
+		d.system.logger.Warn("cannot fetch a device's cloud-to-device messages; trying again", "device", entity, "err", err)
 	}
 	d.commands.failing = true
+
 	if !d.commands.retrying {
 		d.commands.retrying = true
-		time.AfterFunc(refetchDelay, func() { sys.send(entity, &fetchAgain{}) })
+		d.system.sendAfter(refetchDelay, entity, &fetchAgain{})
 	}
 }
 
@@ -188,9 +179,10 @@ func (d *deviceActor) fetchAgain() {
 
 // commandSettled makes room for further commands.
 func (d *deviceActor) commandSettled(m *commandSettled) {
-	if d.current == nil || d.current.Session != m.Session {
+	if !d.isCurrent(m.Session) {
 		return
 	}
+
 	f := &d.commands
 	f.unsettled = max(0, f.unsettled-1)
 	if f.more && f.unsettled <= d.commandWindow()/2 {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/mqtttopic"
 )
@@ -16,6 +17,40 @@ import (
 // and the core locks no command with another topic. So filters never enter the device log, a
 // subscription costs no record while the queue is empty, and every other receiver, whose record names
 // no topics, passes these commands by.
+
+// matchTopics completes m with the queued topics that the filters match, and sends m to the device's actor.
+// If there is nothing to receive, it ends the fetch without a record in the log.
+func (sys *System) matchTopics(ref device.Ref, filters *mqtttopic.Set, m *topicsMatched) {
+	ctx, cancel := context.WithTimeout(sys.ctx, registry.RequestTimeout)
+	defer cancel()
+
+	topics, err := sys.matchingTopics(ctx, ref, filters)
+	nothingToReceive := m.to.OnlyTopics && len(topics) == 0
+	if err != nil || nothingToReceive {
+		sys.send(ref.String(), &commandsReceived{Session: m.session, Err: sys.codec.Pack(err)})
+		return
+	}
+
+	m.to.Topics = topics
+	sys.send(ref.String(), m)
+}
+
+// topicsMatched tells the actor which topics in the queue a session has subscribed to.
+type topicsMatched struct {
+	session string
+	room    int64
+	to      device.Receiver
+}
+
+func (*topicsMatched) toItself() {}
+
+// topicsMatched continues a fetch, unless the session has ended meanwhile. A receive for that session could
+// follow the record of the next connection, which would then wait for the commands until their locks end.
+func (d *deviceActor) topicsMatched(m *topicsMatched) {
+	if d.isCurrent(m.session) {
+		d.system.receiveCommands(d.ref, m.session, m.room, m.to)
+	}
+}
 
 // matches reports whether one of a session's filters, which may be nil, matches a topic.
 func matches(filters *mqtttopic.Set, topic string) bool {

@@ -8,23 +8,18 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
-	"github.com/gemello/gemello/internal/rowtable"
 )
 
 // Connections are the clients that are connected to this process. Their device actors know
-// them by their session IDs alone, and may be in another process.
-//
-// Each connection is a row in the table of its device's partition, so the move of one partition does
-// not visit the connections of the others. The row's key is the session ID, and its text has the other
-// strings of a sessionAt. Rows move, so nothing outside this file keeps a pointer to a row.
+// them by their session IDs alone, and may be in another process. The methods are safe for concurrent use.
 type Connections struct {
 	system   *System
 	limit    func(connected int) int // see Options.DeviceLimit
 	presence presenceRetries
 	refusals deviceRefusals
 
-	mu          sync.Mutex // guards the following; only Options.DeviceLimit and the clock are called under it
-	byPartition map[int32]*rowtable.Table[connection]
+	mu          sync.Mutex                   // guards the following; only Options.DeviceLimit and the clock are called under it
+	byPartition map[int32]any                // see partitionTableLocked
 	telling     map[int32]context.CancelFunc // ends what is being told about sessions, by partition
 	admitted    int                          // connections that count toward the device limit
 }
@@ -43,6 +38,7 @@ func (c *Connections) Attach(ctx context.Context, ref device.Ref, a Attachment) 
 	if c.system.owners != nil && c.system.owners.HasSteppedAside() {
 		return errSteppedAside
 	}
+
 	c.add(ref, &a)
 	b, err := c.attach(ctx, ref, &a)
 	if err != nil {
@@ -53,9 +49,14 @@ func (c *Connections) Attach(ctx context.Context, ref device.Ref, a Attachment) 
 		a.Begin(b)
 	}
 	recorded := c.record(ref, a.ID, a.Client)
-	if c.system.owners == nil && !b.Ends {
+
+	// In a cluster, the order of the records decides between two connections of a device. And a crash
+	// before the record would bring back a persistent session that has ended.
+	mustAwaitRecord := c.system.owners != nil || b.Ends
+	if !mustAwaitRecord {
 		return nil
 	}
+
 	select {
 	case err = <-recorded:
 	case <-ctx.Done():
@@ -67,6 +68,8 @@ func (c *Connections) Attach(ctx context.Context, ref device.Ref, a Attachment) 
 	return err
 }
 
+// attach verifies the credential and asks the actor to take the session. It starts again if the identity
+// has changed in between.
 func (c *Connections) attach(ctx context.Context, ref device.Ref, a *Attachment) (Beginning, error) {
 	for range maxAttachTries {
 		info, err := c.system.lookup(ctx, ref)
@@ -79,6 +82,7 @@ func (c *Connections) attach(ctx context.Context, ref device.Ref, a *Attachment)
 		if err := c.admit(ref, a.ID, info.Session); err != nil {
 			return Beginning{}, err
 		}
+
 		r, err := ask[*attachReply](ctx, c.system, ref, &attach{
 			Session: a.ID, ETag: info.Identity.ETag, Status: info.Identity.Status,
 			Expiry: a.Expiry, Clean: a.Clean, Commands: a.Commands,
@@ -90,10 +94,13 @@ func (c *Connections) attach(ctx context.Context, ref device.Ref, a *Attachment)
 			c.Detach(ref, a.ID) // the actor may have taken the session all the same
 			return Beginning{}, fmt.Errorf("cannot register the connection of device %s: %w", ref, err)
 		}
+
 		if !r.Outdated {
 			c.change(ref, a.ID, func(s *sessionAt) {
 				s.attached = true
-				s.ETag, s.Status, s.Desired = info.Identity.ETag, info.Identity.Status, max(s.Desired, info.Desired)
+				s.ETag = info.Identity.ETag
+				s.Status = info.Identity.Status
+				s.Desired = max(s.Desired, info.Desired)
 			})
 			return r.Beginning, c.system.codec.Unpack(r.Err)
 		}
@@ -110,7 +117,7 @@ func (c *Connections) Detach(ref device.Ref, session string) {
 // lives on, in place of what the attachment said; nil leaves that.
 func (c *Connections) DetachWith(ref device.Ref, session string, expiry *uint32) {
 	c.remove(ref, session)
-	c.system.send(ref.String(), &detach{session, c.system.now(), expiry})
+	c.system.send(ref.String(), &detach{Session: session, At: c.system.now(), Expiry: expiry})
 }
 
 // deliver gives a connection what its actor tells it. It is false when that can't reach the
@@ -120,17 +127,13 @@ func (c *Connections) deliver(ref device.Ref, id string, m any) bool {
 	if client == nil {
 		return false
 	}
+
 	switch m := m.(type) {
 	case *closeSession:
 		c.change(ref, id, func(s *sessionAt) { s.closed = true })
 		client.Close(m.Reason)
 	case *desiredChanged:
-		// An owner that goes on after another tells some changes again.
-		old := int64(0)
-		c.change(ref, id, func(s *sessionAt) { old, s.Desired = s.Desired, max(s.Desired, m.Version) })
-		if m.Version > old {
-			client.DesiredChanged(m.Version, m.Patch)
-		}
+		c.deliverDesired(ref, id, client, m)
 	case *methodRequest:
 		return client.Method(m.RID, m.Name, m.Payload)
 	case *ingest.TopicRequest:

@@ -29,7 +29,7 @@ type sessionAt struct {
 	closed   bool // and has ended it
 }
 
-// Announcement are the sessions of a process whose devices are in one partition. It tells
+// Announcement lists the sessions of a process whose devices are in one partition. The process sends
 // them to the new owner of the partition, and to the same one when their link was broken.
 type Announcement struct {
 	Process  string
@@ -45,11 +45,13 @@ const sessionsAtOnce = 256
 func (c *Connections) AnnounceSessions(p int32) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	if cancel := c.telling[p]; cancel != nil {
 		cancel()
 	}
 	ctx, cancel := context.WithCancel(c.system.ctx)
 	c.telling[p] = cancel
+
 	go func() {
 		defer cancel()
 		for ctx.Err() == nil {
@@ -63,18 +65,23 @@ func (c *Connections) AnnounceSessions(p int32) {
 	}()
 }
 
-// SendSessions sends one batch at a time, so the owner's core serves other requests in between.
+// SendSessions is one attempt of [Connections.AnnounceSessions], and waits for the result. It sends one
+// batch at a time, so the owner's core serves other requests in between.
 func (c *Connections) SendSessions(ctx context.Context, p int32) error {
 	all := c.sessionIDs(p)
 	for {
 		batch := all[:min(len(all), sessionsAtOnce)]
-		_, err := c.system.owners.Ask(ctx, p, &Announcement{c.system.process, c.describe(p, batch), len(batch) == len(all)})
-		if (isBusy(err) || errors.Is(err, device.ErrBusy)) && pause.For(ctx, resendDelay) {
+		last := len(batch) == len(all)
+		_, err := c.system.owners.Ask(ctx, p, &Announcement{Process: c.system.process, Sessions: c.describe(p, batch), Last: last})
+
+		busy := isBusy(err) || errors.Is(err, device.ErrBusy)
+		if busy && pause.For(ctx, resendDelay) {
 			continue // starting over would make a busy owner busier, and might never reach the end
 		}
-		if all = all[len(batch):]; err != nil || len(all) == 0 {
+		if err != nil || last {
 			return err
 		}
+		all = all[len(batch):]
 	}
 }
 
@@ -85,6 +92,7 @@ func (c *Connections) announceOne(ref device.Ref, id string) {
 	if len(sessions) == 0 || c.system.owners == nil {
 		return
 	}
+
 	go func() {
 		ctx, cancel := context.WithTimeout(c.system.ctx, c.system.moveWithin)
 		defer cancel()

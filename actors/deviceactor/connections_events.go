@@ -22,9 +22,11 @@ func (c *Connections) Ready(ref device.Ref, session string, f ingest.Feature, on
 			s.Features[f] = on
 		}
 		s.Changes++
-		change, filters = s.Changes, s.Filters
+		change = s.Changes
+		filters = s.Filters
 	})
-	c.system.send(ref.String(), &featureChange{session, f, on, change, filters})
+
+	c.system.send(ref.String(), &featureChange{Session: session, Feature: f, On: on, Change: change, Filters: filters})
 }
 
 // SetFilters tells the device's actor the generic MQTT subscriptions of the session's client. It does
@@ -32,15 +34,25 @@ func (c *Connections) Ready(ref device.Ref, session string, f ingest.Feature, on
 func (c *Connections) SetFilters(ref device.Ref, session string, filters mqtttopic.Set) {
 	var m *featureChange
 	c.change(ref, session, func(s *sessionAt) {
-		if s.Filters == nil && filters == "" || s.Filters != nil && *s.Filters == filters {
+		var old mqtttopic.Set
+		if s.Filters != nil {
+			old = *s.Filters
+		}
+		if filters == old {
 			return
 		}
-		if s.Filters = nil; filters != "" {
+
+		s.Filters = nil
+		if filters != "" {
 			s.Filters = new(filters)
 		}
 		s.Changes++
-		m = &featureChange{session, ingest.FeatureCommands, s.Features[ingest.FeatureCommands], s.Changes, s.Filters}
+		m = &featureChange{
+			Session: session, Feature: ingest.FeatureCommands, On: s.Features[ingest.FeatureCommands],
+			Change: s.Changes, Filters: s.Filters,
+		}
 	})
+
 	if m != nil {
 		c.system.send(ref.String(), m)
 	}
@@ -57,6 +69,7 @@ func (c *Connections) KeepSubscriptions(ctx context.Context, ref device.Ref, ses
 	if err != nil {
 		return fmt.Errorf("cannot save the MQTT subscriptions of %s: %w", ref, err)
 	}
+
 	h := append(devices.ControlHeaders(ref, device.Audit{Actor: "device:" + ref.String()}),
 		partition.Header{Key: device.HeaderSession, Value: []byte(session)})
 	if _, err := c.system.registry.Call(ctx, device.KindSubscribed, ref.Device, []byte(subscriptions), h); err != nil {
@@ -83,5 +96,6 @@ func (c *Connections) SettleDelivery(ref device.Ref, session, lock string, o dev
 		cancel()
 		done(r.Err)
 	})
+
 	c.system.send(ref.String(), &commandSettled{session})
 }

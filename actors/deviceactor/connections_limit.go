@@ -44,6 +44,7 @@ func (c *Connections) DeviceLoad() DeviceLoad {
 	c.mu.Lock()
 	load := DeviceLoad{Connected: c.admitted}
 	c.mu.Unlock()
+
 	load.Limit = c.limit(load.Connected)
 	if last := c.refusals.last.Load(); last != nil {
 		load.LastRefusal = *last
@@ -57,14 +58,17 @@ func (c *Connections) DeviceLoad() DeviceLoad {
 func (c *Connections) admit(ref device.Ref, id, previous string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	table := c.tableLocked(ref)
+
+	table := tableLocked(c, ref)
 	k := table.Get(id)
 	if k == nil || k.admitted {
 		return nil
 	}
+
 	if limit := c.limit(c.admitted); c.admitted >= limit && table.Get(previous) == nil {
 		return c.refuseDevice(fmt.Sprintf("node %s has reached its limit of %d connected devices", c.system.node, limit))
 	}
+
 	k.admitted = true
 	c.admitted++
 	return nil

@@ -30,6 +30,7 @@ func (r *presenceRetries) repeat(ctx context.Context, failures int, write func(d
 		r.waiting.Add(-1)
 		return false
 	}
+
 	retry := pause.Backoff{First: firstPresenceRetry, Max: maxPresenceRetry}
 	time.AfterFunc(retry.Delay(failures), func() {
 		if ctx.Err() != nil {
@@ -61,6 +62,7 @@ func (c *Connections) record(ref device.Ref, id string, client Client) <-chan er
 		if err == nil {
 			return
 		}
+
 		c.repeatPresence(func(done func(error)) {
 			if c.get(ref, id) == nil {
 				done(nil) // the client has left
@@ -75,6 +77,7 @@ func (c *Connections) record(ref device.Ref, id string, client Client) <-chan er
 func (c *Connections) recordOnce(ref device.Ref, id string, client Client, done func(error)) {
 	over := false
 	c.change(ref, id, func(s *sessionAt) { over = s.closed })
+
 	recorder, records := client.(Recorder)
 	switch {
 	case over:

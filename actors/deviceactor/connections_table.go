@@ -8,6 +8,10 @@ import (
 	"github.com/gemello/gemello/internal/rowtable"
 )
 
+// Each connection is a row in the table of its device's partition, so the move of one partition does
+// not visit the connections of the others. The row's key is the session ID, and its text has the other
+// strings of a sessionAt. Rows move, so nothing outside this file keeps a pointer to a row.
+
 // connection is a client, and what its actor knows or must be told again. See sessionAt for the fields.
 type connection struct {
 	client                     Client
@@ -35,36 +39,52 @@ func (k *connection) unpack(id, text string) sessionAt {
 }
 
 func (k *connection) pack(s *sessionAt) (text string) {
-	k.status, k.offset, k.expiry, k.commands, k.filters = s.Status, s.Offset, s.Expiry, int32(s.Commands), s.Filters
-	k.changes, k.desired, k.features, k.attached, k.closed = s.Changes, s.Desired, s.Features, s.attached, s.closed
+	k.status = s.Status
+	k.offset = s.Offset
+	k.expiry = s.Expiry
+	k.commands = int32(s.Commands)
+	k.filters = s.Filters
+	k.changes = s.Changes
+	k.desired = s.Desired
+	k.features = s.Features
+	k.attached = s.attached
+	k.closed = s.closed
+
 	if !s.attached {
 		return "" // nobody is told of the session yet, and a text that is replaced leaves a gap in the table
 	}
 	return s.Ref.Device + textSeparator + s.Ref.Module + textSeparator + s.ETag
 }
 
-func (c *Connections) ofPartitionLocked(p int32) *rowtable.Table[connection] {
-	if c.byPartition[p] == nil {
-		c.byPartition[p] = new(rowtable.Table[connection])
+// partitionTableLocked returns the connections of a partition. c.mu must be held.
+//
+// No field or method of Connections names the table's generic type, because every importer would compile
+// that type again.
+func partitionTableLocked(c *Connections, p int32) *rowtable.Table[connection] {
+	table, ok := c.byPartition[p].(*rowtable.Table[connection])
+	if !ok {
+		table = new(rowtable.Table[connection])
+		c.byPartition[p] = table
 	}
-	return c.byPartition[p]
+	return table
 }
 
-func (c *Connections) tableLocked(ref device.Ref) *rowtable.Table[connection] {
-	return c.ofPartitionLocked(c.system.registry.PartitionOf(ref.Device))
+// tableLocked is partitionTableLocked for the partition of a device.
+func tableLocked(c *Connections, ref device.Ref) *rowtable.Table[connection] {
+	return partitionTableLocked(c, c.system.registry.PartitionOf(ref.Device))
 }
 
 func (c *Connections) add(ref device.Ref, a *Attachment) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.tableLocked(ref).Put(a.ID, connection{client: a.Client, expiry: a.Expiry, commands: int32(a.Commands)}, "")
+	tableLocked(c, ref).Put(a.ID, connection{client: a.Client, expiry: a.Expiry, commands: int32(a.Commands)}, "")
 }
 
 // get returns nil if the connection has ended.
 func (c *Connections) get(ref device.Ref, id string) Client {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if k := c.tableLocked(ref).Get(id); k != nil {
+	if k := tableLocked(c, ref).Get(id); k != nil {
 		return k.client
 	}
 	return nil
@@ -73,7 +93,8 @@ func (c *Connections) get(ref device.Ref, id string) Client {
 func (c *Connections) remove(ref device.Ref, id string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	table := c.tableLocked(ref)
+
+	table := tableLocked(c, ref)
 	if k := table.Get(id); k != nil && k.admitted {
 		c.admitted--
 	}
@@ -84,7 +105,8 @@ func (c *Connections) remove(ref device.Ref, id string) {
 func (c *Connections) change(ref device.Ref, id string, f func(*sessionAt)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	table := c.tableLocked(ref)
+
+	table := tableLocked(c, ref)
 	if k, text := table.Lookup(id); k != nil {
 		s := k.unpack(id, text)
 		s.Ref = ref
@@ -94,12 +116,12 @@ func (c *Connections) change(ref device.Ref, id string, f func(*sessionAt)) {
 	}
 }
 
-// ConnectionCount includes the connections that are still signing in.
+// ConnectionCount returns the number of connections, including those that are still signing in.
 func (c *Connections) ConnectionCount() (n int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, table := range c.byPartition {
-		n += table.Len()
+	for p := range c.byPartition {
+		n += partitionTableLocked(c, p).Len()
 	}
 	return n
 }
@@ -108,7 +130,8 @@ func (c *Connections) ConnectionCount() (n int) {
 func (c *Connections) sessionIDs(p int32) []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	table := c.ofPartitionLocked(p)
+
+	table := partitionTableLocked(c, p)
 	ids := make([]string, 0, table.Len())
 	for id, k := range table.All() {
 		if k.admitted {
@@ -124,7 +147,7 @@ func (c *Connections) describe(p int32, ids []string) []sessionAt {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, id := range ids {
-		if k, text := c.ofPartitionLocked(p).Lookup(id); k != nil && k.attached {
+		if k, text := partitionTableLocked(c, p).Lookup(id); k != nil && k.attached {
 			sessions = append(sessions, k.unpack(strings.Clone(id), strings.Clone(text)))
 		}
 	}
@@ -136,7 +159,7 @@ func (c *Connections) Clients() []Client {
 	all := make([]Client, 0, c.ConnectionCount())
 	for p := range c.system.registry.Partitions() { // the lock is released in between, so that devices are not held up
 		c.mu.Lock()
-		for _, k := range c.ofPartitionLocked(p).All() {
+		for _, k := range partitionTableLocked(c, p).All() {
 			all = append(all, k.client)
 		}
 		c.mu.Unlock()
@@ -148,8 +171,8 @@ func (c *Connections) Clients() []Client {
 func (c *Connections) CloseConnections() {
 	var open []Session
 	c.mu.Lock()
-	for _, table := range c.byPartition {
-		for _, k := range table.All() {
+	for p := range c.byPartition {
+		for _, k := range partitionTableLocked(c, p).All() {
 			if k.attached && !k.closed {
 				k.closed = true
 				open = append(open, k.client)
@@ -157,6 +180,7 @@ func (c *Connections) CloseConnections() {
 		}
 	}
 	c.mu.Unlock()
+
 	for _, s := range open {
 		s.Close(ClosedAside)
 	}

@@ -22,17 +22,19 @@ func (c *Connections) verify(ref device.Ref, id string, client Client) {
 		if c.get(ref, id) == nil {
 			return nil // the client has left
 		}
+
 		ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 		defer cancel()
 		info, err := c.system.lookup(ctx, ref)
 		switch {
 		case err == nil:
 			return client.Check(&info.Identity)
-		case errors.Is(err, device.ErrNotFound), errors.Is(err, device.ErrModuleNotFound):
+		case isNotFound(err):
 			return err
 		}
 		return device.ErrUnavailable
 	})
+
 	if reason != "" {
 		client.Close(reason)
 		c.Detach(ref, id)
@@ -49,13 +51,17 @@ func (c *Connections) verify(ref device.Ref, id string, client Client) {
 func reasonToClose(ctx context.Context, check func(context.Context) error) string {
 	limited, cancel := context.WithTimeout(ctx, verifyWithin)
 	defer cancel()
+
 	for {
 		switch err := check(limited); {
 		case err == nil:
 			return ""
-		case !errors.Is(err, device.ErrUnavailable) && !errors.Is(err, device.ErrBusy) && !errors.Is(err, context.DeadlineExceeded):
+		case errors.Is(err, device.ErrUnavailable), errors.Is(err, device.ErrBusy), errors.Is(err, context.DeadlineExceeded):
+		// There is no verdict yet.
+		default:
 			return ClosedDisabled
 		}
+
 		if !pause.For(limited, verifyRetry) {
 			if ctx.Err() != nil {
 				return ""

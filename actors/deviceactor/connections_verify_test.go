@@ -32,7 +32,8 @@ func TestACredentialIsCheckedUntilThereIsAVerdict(t *testing.T) {
 					if c.stops {
 						stop()
 					}
-					if checks++; checks <= c.failures {
+					checks++
+					if checks <= c.failures {
 						return []error{device.ErrUnavailable, device.ErrBusy, context.DeadlineExceeded}[checks%3]
 					}
 					return c.verdict

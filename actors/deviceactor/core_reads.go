@@ -14,8 +14,13 @@ import (
 // lookupTimeout bounds how long a device's actor waits for its core.
 const lookupTimeout = 5 * time.Second
 
+// lookup reads a device or module from its core, which may be in another process.
 func (sys *System) lookup(ctx context.Context, ref device.Ref) (deviceInfo, error) {
 	return registry.ReadDevice(ctx, sys.registry, ref.Device, getDeviceInfo{ref})
+}
+
+func isNotFound(err error) bool {
+	return errors.Is(err, device.ErrNotFound) || errors.Is(err, device.ErrModuleNotFound)
 }
 
 // getDeviceInfo reads what a connection needs to know of its device or module. The
@@ -37,6 +42,7 @@ func (q getDeviceInfo) Serve(c *devices.Core) (deviceInfo, error) {
 	if err != nil {
 		return info, err
 	}
+
 	owner := d
 	if d != nil && q.Ref.Module != "" {
 		if owner, err = c.Get(device.Ref{Device: q.Ref.Device}); err != nil {
@@ -46,19 +52,23 @@ func (q getDeviceInfo) Serve(c *devices.Core) (deviceInfo, error) {
 	if d == nil || owner == nil {
 		return info, q.Ref.NotFound()
 	}
-	info = deviceInfo{d.Identity, d.Presence, d.Persistent, d.Twin.Desired.Version, d.Session}
+
+	info = deviceInfo{Identity: d.Identity, Presence: d.Presence, Persistent: d.Persistent, Desired: d.Twin.Desired.Version, Session: d.Session}
 	info.Identity.Status = owner.Identity.Status
 	if q.Ref.Module != "" && owner.Identity.Issued.IsRevoked() {
-		info.Identity.Status, info.Identity.Issued = device.Disabled, owner.Identity.Issued
+		info.Identity.Status = device.Disabled
+		info.Identity.Issued = owner.Identity.Issued
 	}
 	return info, nil
 }
 
+// readConnected reads the device of each session from the core of a partition.
 func (sys *System) readConnected(ctx context.Context, p int32, sessions []sessionAt) (connectedDevices, error) {
 	refs := make([]device.Ref, len(sessions))
 	for i := range sessions {
 		refs[i] = sessions[i].Ref
 	}
+
 	known, err := registry.Ask(ctx, sys.registry, p, getConnected{refs})
 	if err == nil && len(known.Devices) != len(refs) {
 		err = fmt.Errorf("cannot check the device connections: the partition returned %d results for %d connections: %w", len(known.Devices), len(refs), device.ErrUnavailable)
@@ -88,13 +98,18 @@ func (q getConnected) Serve(c *devices.Core) (connectedDevices, error) {
 	all := connectedDevices{c.Position(), make([]connectedDevice, len(q.Refs))}
 	for i, ref := range q.Refs {
 		info, err := getDeviceInfo{ref}.Serve(c)
-		if errors.Is(err, device.ErrNotFound) || errors.Is(err, device.ErrModuleNotFound) {
+		if isNotFound(err) {
 			continue
 		}
 		if err != nil {
 			return all, err
 		}
-		all.Devices[i] = connectedDevice{true, info.Identity.ETag, info.Identity.Status, info.Presence.Connected, info.Session, info.Desired, info.Presence.Queued == 0}
+
+		all.Devices[i] = connectedDevice{
+			Known: true, ETag: info.Identity.ETag, Status: info.Identity.Status,
+			Connected: info.Presence.Connected, Session: info.Session,
+			Desired: info.Desired, NoCommands: info.Presence.Queued == 0,
+		}
 	}
 	return all, nil
 }

@@ -47,7 +47,10 @@ func Messages() []wire.Type {
 
 // Requests returns the types of this package's requests to the devices cores.
 func Requests() []registry.RequestType {
-	return []registry.RequestType{registry.RequestOf[getDeviceInfo]("device.info"), registry.RequestOf[getConnected]("device.connected")}
+	return []registry.RequestType{
+		registry.RequestOf[getDeviceInfo]("device.info"),
+		registry.RequestOf[getConnected]("device.connected"),
+	}
 }
 
 // The envelopes of messages to another process.
@@ -64,7 +67,7 @@ type (
 	}
 )
 
-// What a gateway tells the actor of a device or module. Session is the id of the
+// What a connection tells the actor of a device or module. Session is the id of the
 // connection; an actor ignores those that are not the current one.
 type (
 	// attach asks to make a connection the session. Its credential was verified against
@@ -145,7 +148,7 @@ func (m *invoke) Size() int { return len(m.Call.Payload) + methodOverhead }
 // Size is what the actor's mailbox counts.
 func (m *methodAnswer) Size() int { return len(m.Payload) + methodOverhead }
 
-// What an actor tells the gateway of its session, beside *ingest.Command and *ingest.TopicRequest.
+// What an actor tells the connection of its session, beside *ingest.Command and *ingest.TopicRequest.
 type (
 	closeSession   struct{ Reason string }
 	desiredChanged struct {

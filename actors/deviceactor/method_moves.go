@@ -33,9 +33,12 @@ func (u *methodsUnderWay) add(p int32, n int) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if u.calls == nil {
-		u.calls, u.asked = map[int32]int{}, map[int32]time.Time{}
+		u.calls = map[int32]int{}
+		u.asked = map[int32]time.Time{}
 	}
-	if u.calls[p] += n; u.calls[p] == 0 {
+
+	u.calls[p] += n
+	if u.calls[p] == 0 {
 		delete(u.calls, p)
 		delete(u.asked, p)
 	}
@@ -48,6 +51,7 @@ func (u *methodsUnderWay) mayMove(p int32, now time.Time) error {
 	if u.calls[p] == 0 {
 		return nil
 	}
+
 	if u.asked[p].IsZero() {
 		u.asked[p] = now
 	}

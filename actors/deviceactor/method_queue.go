@@ -54,40 +54,53 @@ type methodQueue struct {
 // invoke takes a call: it is sent at once when the client has subscribed, waits
 // when it may, and is refused otherwise.
 func (d *deviceActor) invoke(ctx actor.Context, m *invoke) {
-	sender, root := ctx.Sender(), ctx.ActorSystem().Root
+	sender := ctx.Sender()
+	root := ctx.ActorSystem().Root
 	c := &methodCall{MethodCall: m.Call, rid: d.system.nextRID(), began: d.system.now(), reply: func(r methodEnd) {
 		root.Send(sender, &invoked{Status: r.status, Payload: r.payload, Err: d.system.codec.Pack(r.err), Stalled: r.stalled})
 	}}
+
 	q := &d.methods
 	if len(q.calls) >= methodsPerDevice {
 		c.reply(methodEnd{err: fmt.Errorf("%w: device %s already has %d direct method calls in progress; wait for a call to finish", device.ErrBusy, d.ref, methodsPerDevice)})
 		return
 	}
+
+	// An owner that cannot commit may have been replaced without knowing it.
 	p := d.system.registry.PartitionOf(d.ref.Device)
 	if !d.system.registry.MayAnswer(p) {
 		c.reply(methodEnd{stalled: true, err: fmt.Errorf("%w: the direct method was not sent because the node that serves the device (partition %d) cannot write to the event log", device.ErrUnavailable, p)})
 		return
 	}
+
 	if d.sendMethod(c) {
 		d.system.underWay.begin(p, c)
 		q.add(c)
 		return
 	}
-	wait := c.ConnectTimeout
-	if d.awaitsTurn(c) {
-		wait += c.ResponseTimeout / 2
-	}
-	if d.system.owners != nil && d.system.IsGathering(d.system.registry.PartitionOf(d.ref.Device)) {
-		wait = max(wait, gatherWithin) // it may be connected, and this process doesn't know yet
-	}
+
+	wait := d.timeToWait(c)
 	if wait <= 0 {
 		c.reply(methodEnd{err: d.whyNotCallable(c)})
 		return
 	}
+
 	d.system.underWay.begin(p, c)
 	q.add(c)
 	q.waiting = append(q.waiting, c)
 	d.startTimer(c, wait)
+}
+
+// timeToWait returns how long a call that cannot be sent yet may stay in the queue.
+func (d *deviceActor) timeToWait(c *methodCall) time.Duration {
+	wait := c.ConnectTimeout
+	if d.awaitsTurn(c) {
+		wait += c.ResponseTimeout / 2
+	}
+	if d.mayHaveUnknownSession() {
+		wait = max(wait, gatherWithin)
+	}
+	return wait
 }
 
 // notSubscribedError is device.ErrNotOnline for a connected device. Azure has one error code for both cases.
@@ -122,7 +135,9 @@ func (d *deviceActor) sendMethod(c *methodCall) bool {
 	if !d.subscribed(c.Topic) || d.awaitsTurn(c) || !d.tell(c.request()) {
 		return false
 	}
-	c.sent, c.Payload = true, nil
+
+	c.sent = true
+	c.Payload = nil
 	d.startTimer(c, c.timeToRespond(d.system.now()))
 	return true
 }
@@ -132,7 +147,10 @@ func (d *deviceActor) startTimer(c *methodCall, after time.Duration) {
 	if c.timer != nil {
 		c.timer.Stop()
 	}
-	sys, id, timeout := d.system, d.ref.String(), &methodTimeout{c.rid, c.sent}
+
+	sys := d.system
+	id := d.ref.String()
+	timeout := &methodTimeout{rid: c.rid, sent: c.sent}
 	c.timer = time.AfterFunc(after, func() { sys.send(id, timeout) })
 }
 
@@ -152,7 +170,7 @@ func (d *deviceActor) methodAnswered(m *methodAnswer) {
 	d.endCall(c, methodEnd{status: m.Status, payload: m.Payload})
 }
 
-// methodUndelivered ends a call that the gateway of the session could not pass on.
+// methodUndelivered ends a call that the connection could not pass on.
 func (d *deviceActor) methodUndelivered(m *undelivered) {
 	if c := d.methods.calls[m.RID]; c != nil {
 		d.endCall(c, methodEnd{err: device.ErrNotOnline})
@@ -163,8 +181,9 @@ func (d *deviceActor) methodUndelivered(m *undelivered) {
 func (d *deviceActor) methodTimedOut(m *methodTimeout) {
 	c := d.methods.calls[m.rid]
 	if c == nil || c.sent != m.sent {
-		return
+		return // the call has ended or was sent while the timeout was on its way
 	}
+
 	err := device.ErrNoAnswer
 	if !c.sent {
 		err = d.whyNotCallable(c)
@@ -184,12 +203,15 @@ func (q *methodQueue) end(c *methodCall, r methodEnd) {
 	if c.timer != nil {
 		c.timer.Stop()
 	}
-	if delete(q.calls, c.rid); len(q.calls) == 0 {
+
+	delete(q.calls, c.rid)
+	if len(q.calls) == 0 {
 		q.calls = nil // an empty map keeps its storage, and most devices are idle
 	}
 	if !c.sent {
 		q.waiting = slices.DeleteFunc(q.waiting, func(w *methodCall) bool { return w == c })
 	}
+
 	c.reply(r)
 }
 

@@ -76,7 +76,8 @@ func integer[T int | int64 | uint32](c *parkedState, v *T) {
 // optional handles whether a pointer is nil, and returns the pointer.
 func optional[T any](c *parkedState, p **T) *T {
 	present := *p != nil
-	if c.flag(&present); present && c.reading {
+	c.flag(&present)
+	if present && c.reading {
 		*p = new(T)
 	}
 	return *p
@@ -93,7 +94,8 @@ func (c *parkedState) flag(v *bool) {
 
 func (c *parkedState) text(v *string) {
 	n := len(*v)
-	if integer(c, &n); c.reading {
+	integer(c, &n)
+	if c.reading {
 		*v, c.encoded = string(c.encoded[:n]), c.encoded[n:]
 	} else {
 		c.encoded = append(c.encoded, *v...)
@@ -102,11 +104,13 @@ func (c *parkedState) text(v *string) {
 
 func (c *parkedState) time(v *time.Time, origin time.Time) {
 	set := !v.IsZero()
-	if c.flag(&set); !set {
+	c.flag(&set)
+	if !set {
 		return
 	}
 	since := int64(v.Sub(origin))
-	if integer(c, &since); c.reading {
+	integer(c, &since)
+	if c.reading {
 		*v = origin.Add(time.Duration(since))
 	}
 }

@@ -18,7 +18,8 @@ func TestAParkedActorKeepsAllOfItsState(t *testing.T) {
 	for _, want := range []deviceActor{{}, full} {
 		state, ok := want.Park()
 		var got deviceActor
-		if got.Wake(state); !ok || !reflect.DeepEqual(got, want) {
+		got.Wake(state)
+		if !ok || !reflect.DeepEqual(got, want) {
 			t.Errorf("the actor wakes as %+v, want %+v", got, want)
 		}
 	}

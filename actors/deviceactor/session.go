@@ -12,8 +12,13 @@ const (
 	featureCount   = ingest.Features
 )
 
+// isCurrent reports whether a session is the actor's current session.
+func (d *deviceActor) isCurrent(session string) bool {
+	return d.current != nil && d.current.Session == session
+}
+
 // attach makes the connection the session; the one before it is closed (azure-iot-wire
-// 2.1). The gateway has verified the credential against the identity; if that has changed
+// 2.1). The connection has verified the credential against the identity; if that has changed
 // since, it has to do so again.
 func (d *deviceActor) attach(m *attach) *attachReply {
 	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
@@ -25,41 +30,63 @@ func (d *deviceActor) attach(m *attach) *attachReply {
 	if info.Identity.ETag != m.ETag || info.Identity.Status != m.Status {
 		return &attachReply{Outdated: true}
 	}
+
 	if d.current != nil {
 		if d.current.Session != m.Session { // else the answer to an earlier attempt was lost
 			d.tell(&closeSession{ClosedTakenOver})
 		}
 		d.endSession()
 	}
+
 	d.current = m
 	return &attachReply{Beginning: d.beginSession(info)}
 }
 
+// detach ends the current session. The late end of a replaced connection changes nothing.
+func (d *deviceActor) detach(m *detach) {
+	if !d.isCurrent(m.Session) {
+		return
+	}
+
+	if m.Expiry != nil {
+		d.session.expiry = *m.Expiry
+	}
+	d.endSession()
+	d.session.disconnectedAt = m.At
+}
+
 // feature notes what the client of the current session has subscribed to.
 func (d *deviceActor) feature(m *featureChange) {
-	if d.current == nil || d.current.Session != m.Session || m.Feature >= featureCount {
+	if !d.isCurrent(m.Session) || m.Feature >= featureCount {
 		d.unknown(m.Session)
 		return
 	}
 	if m.Change < d.change {
 		return // an announcement was newer
 	}
+
 	d.change = m.Change
 	d.features[m.Feature] = m.On
 	d.filters = m.Filters
-	if m.On && m.Feature == featureMethods || d.filters != nil {
+
+	// A generic filter may match the topic of any waiting call or command.
+	hasFilters := d.filters != nil
+	if hasFilters || (m.On && m.Feature == featureMethods) {
 		d.sendWaiting()
 	}
-	if m.On && m.Feature == ingest.FeatureCommands || d.filters != nil {
+	if hasFilters || (m.On && m.Feature == ingest.FeatureCommands) {
 		d.fetchCommands()
 	}
 }
 
 // endSession forgets the current session, which has ended or is about to.
 func (d *deviceActor) endSession() {
-	d.offset, d.change = 0, 0
 	d.current = nil
-	d.features, d.filters = [featureCount]bool{}, nil
+	d.offset = 0
+	d.features = [featureCount]bool{}
+	d.filters = nil
+	d.change = 0
+
 	d.commands = commandFlow{}
 	d.session.disconnectedAt = d.system.now()
 	d.methods.sessionEnded()
@@ -68,21 +95,23 @@ func (d *deviceActor) endSession() {
 // recorded notes where in the log a connection has begun. The actor says which connection
 // is the current one; if the log has them in another order, the current one is noted again.
 func (d *deviceActor) recorded(m *recorded) {
-	if d.current != nil && d.current.Session == m.Session {
+	if d.isCurrent(m.Session) {
 		d.offset = m.Offset
 		d.fetchCommands() // if it was noted again, the core had taken them back
 	} else {
 		d.newest = max(d.newest, m.Offset)
 		d.unknown(m.Session)
 	}
-	if d.current != nil && d.offset > 0 && d.offset < d.newest {
+
+	replacedInLog := d.offset > 0 && d.offset < d.newest
+	if d.current != nil && replacedInLog {
 		d.newest = 0
 		d.tell(&recordAgain{})
 	}
 }
 
 // unknown is called when something is told of a session that is not the current one. If it
-// is alive, its gateway was not heard when it told the sessions of the partition.
+// is alive, its process was not heard when it told the sessions of the partition.
 func (d *deviceActor) unknown(session string) {
 	if d.system.owners != nil {
 		d.system.tellSession(d.ref, session, &resumeAgain{})

@@ -1,6 +1,7 @@
 package deviceactor
 
 import (
+	"slices"
 	"sync"
 	"time"
 
@@ -29,14 +30,7 @@ type gatherings struct {
 	of map[int32]*gathering
 }
 
-// StopGathering ends the gathering of a partition that this process has left.
-func (sys *System) StopGathering(p int32) {
-	sys.gatherings.mu.Lock()
-	defer sys.gatherings.mu.Unlock()
-	delete(sys.gatherings.of, p)
-}
-
-// Gather begins with a partition that this process takes.
+// Gather begins to wait for the sessions of a partition that this process takes.
 func (sys *System) Gather(p int32) {
 	sys.gatherings.mu.Lock()
 	defer sys.gatherings.mu.Unlock()
@@ -47,26 +41,35 @@ func (sys *System) Gather(p int32) {
 func (sys *System) gathered(p int32, process string, last bool) {
 	sys.gatherings.mu.Lock()
 	defer sys.gatherings.mu.Unlock()
-	if g := sys.gatherings.of[p]; g != nil && last {
+
+	switch g := sys.gatherings.of[p]; {
+	case g == nil: // the gathering is over
+	case last:
 		g.told[process] = true
-	} else if g != nil {
+	default: // more batches follow, so the wait begins again
 		g.since = sys.now()
 	}
 }
 
-// EndGatherings ends those that have heard from all members, or waited long enough.
+// EndGatherings ends the gatherings that have heard from all of the processes, or have waited long enough.
+// The node calls it periodically.
 func (sys *System) EndGatherings(processes []string) {
 	sys.gatherings.mu.Lock()
 	defer sys.gatherings.mu.Unlock()
+
 	for p, g := range sys.gatherings.of {
-		all := true
-		for _, process := range processes {
-			all = all && g.told[process]
-		}
-		if all || sys.now().Sub(g.since) > gatherWithin {
+		incomplete := slices.ContainsFunc(processes, func(process string) bool { return !g.told[process] })
+		if !incomplete || sys.now().Sub(g.since) > gatherWithin {
 			delete(sys.gatherings.of, p)
 		}
 	}
+}
+
+// StopGathering ends the gathering of a partition that this process has left.
+func (sys *System) StopGathering(p int32) {
+	sys.gatherings.mu.Lock()
+	defer sys.gatherings.mu.Unlock()
+	delete(sys.gatherings.of, p)
 }
 
 // IsGathering reports whether a device may be connected to a process that has not said so.
@@ -76,11 +79,17 @@ func (sys *System) IsGathering(p int32) bool {
 	return sys.gatherings.of[p] != nil
 }
 
+// mayHaveUnknownSession reports whether the device may be connected although its actor has not been told.
+func (d *deviceActor) mayHaveUnknownSession() bool {
+	return d.system.owners != nil && d.system.IsGathering(d.system.registry.PartitionOf(d.ref.Device))
+}
+
 // hold keeps a change of desired properties for a session that is not known yet.
 func (sys *System) hold(notice partition.Notice) {
 	if notice.Kind != partition.NoticeDesired {
 		return
 	}
+
 	p := sys.registry.PartitionOf(notice.Ref.Device)
 	sys.gatherings.mu.Lock()
 	defer sys.gatherings.mu.Unlock()
@@ -88,6 +97,7 @@ func (sys *System) hold(notice partition.Notice) {
 	if g == nil || g.count == maxHeld {
 		return
 	}
+
 	key := notice.Ref.String()
 	g.held[key] = append(g.held[key], notice)
 	g.count++

@@ -24,13 +24,21 @@ func (d *deviceActor) beginSession(known deviceInfo) Beginning {
 	if old.generation == "" || old.generation != known.Identity.GenerationID {
 		old = d.system.storedSession(known)
 	}
-	s := device.PersistentSession{Expiry: old.expiry}
-	alive := old.expiry > 0 && !s.Expired(old.disconnectedAt, d.system.now())
-	b := Beginning{Resumed: alive && !d.current.Clean}
-	b.Ends = old.expiry > 0 && (!b.Resumed || d.current.Expiry == 0)
-	if b.Resumed {
+
+	persistent := old.expiry > 0
+	lifetime := device.PersistentSession{Expiry: old.expiry}
+
+	var b Beginning
+	switch {
+	case !persistent: // the earlier session ended with its connection
+	case lifetime.Expired(old.disconnectedAt, d.system.now()), d.current.Clean:
+		b.Ends = true
+	default:
+		b.Resumed = true
 		b.Subscriptions = old.subscriptions
+		b.Ends = d.current.Expiry == 0 // the session goes on, but only for this connection
 	}
+
 	d.session = sessionState{generation: known.Identity.GenerationID, expiry: d.current.Expiry, subscriptions: b.Subscriptions}
 	return b
 }
@@ -40,7 +48,8 @@ func (d *deviceActor) beginSession(known deviceInfo) Beginning {
 func (sys *System) storedSession(known deviceInfo) sessionState {
 	s := sessionState{disconnectedAt: known.Presence.Updated}
 	if known.Persistent != nil {
-		s.expiry, s.subscriptions = known.Persistent.Expiry, known.Persistent.Subscriptions
+		s.expiry = known.Persistent.Expiry
+		s.subscriptions = known.Persistent.Subscriptions
 	}
 	if ms, ok := host.LifeStart(sys.process); ok && known.Presence.Connected {
 		s.disconnectedAt = time.UnixMilli(int64(ms))
@@ -49,7 +58,7 @@ func (sys *System) storedSession(known deviceInfo) sessionState {
 }
 
 func (d *deviceActor) subscriptionsChanged(m *subscriptionsChanged) error {
-	if d.current == nil || d.current.Session != m.Session {
+	if !d.isCurrent(m.Session) {
 		return devices.ErrSession
 	}
 	d.session.subscriptions = m.Subscriptions
@@ -58,7 +67,7 @@ func (d *deviceActor) subscriptionsChanged(m *subscriptionsChanged) error {
 
 // subscriptionsUnknown has the next connection read the session from the partition.
 func (d *deviceActor) subscriptionsUnknown(m *subscriptionsUnknown) {
-	if d.current != nil && d.current.Session == m.Session {
+	if d.isCurrent(m.Session) {
 		d.session.generation = ""
 	}
 }

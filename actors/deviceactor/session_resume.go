@@ -33,11 +33,13 @@ func (sys *System) ResumeSessions(ctx context.Context, p int32, m *Announcement)
 		return err
 	}
 	for i, s := range m.Sessions {
-		r := &resume{sessionAt: s, known: known.Devices[i], applied: s.Offset > 0 && s.Offset < known.Next, missed: sys.held(p, s.Ref)}
+		applied := s.Offset > 0 && s.Offset < known.Next
+		r := &resume{sessionAt: s, known: known.Devices[i], applied: applied, missed: sys.held(p, s.Ref)}
 		if err := sys.mailboxes.Send(s.Ref.String(), r); err != nil {
 			return fmt.Errorf("%w: %w", device.ErrBusy, err)
 		}
 	}
+
 	later, err := sys.readConnected(ctx, p, m.Sessions)
 	if err != nil {
 		return err
@@ -58,6 +60,7 @@ func (sys *System) ResumeSessions(ctx context.Context, p int32, m *Announcement)
 	if err != nil {
 		return fmt.Errorf("%w: %w", device.ErrBusy, err)
 	}
+
 	if m.Last || len(m.Sessions) > 1 { // announceOne must not prolong the wait
 		sys.gathered(p, m.Process, m.Last)
 	}
@@ -66,36 +69,61 @@ func (sys *System) ResumeSessions(ctx context.Context, p int32, m *Announcement)
 
 // resume makes a session the current one, unless the log has a newer connection.
 func (d *deviceActor) resume(m *resume) {
-	newer := m.applied && m.known.Connected && m.known.Session != m.Session && d.system.alive(m.known.Session)
-	if d.current != nil && d.current.Session != m.Session {
-		newer = newer || d.offset > m.Offset && m.Offset > 0
-		if !newer {
-			d.tell(&closeSession{ClosedTakenOver})
-			d.endSession()
-		}
-	}
-	if newer {
+	if d.isReplaced(m) {
 		d.system.tellSession(d.ref, m.Session, &closeSession{ClosedTakenOver})
 		return
+	}
+
+	if d.current != nil && d.current.Session != m.Session {
+		d.tell(&closeSession{ClosedTakenOver})
+		d.endSession()
 	}
 	if d.current == nil {
 		d.current = &attach{Session: m.Session, ETag: m.ETag, Status: m.Status, Expiry: m.Expiry, Commands: m.Commands}
 		d.session = sessionState{expiry: m.Expiry} // the next connection reads the rest from the partition
 	}
+
 	d.offset = m.Offset
-	if m.Changes >= d.change {
-		d.features, d.filters, d.change = m.Features, m.Filters, m.Changes
+	if m.Changes >= d.change { // else a change has overtaken the announcement
+		d.features = m.Features
+		d.filters = m.Filters
+		d.change = m.Changes
 	}
-	if !m.known.Known || m.known.ETag != m.ETag || m.known.Status != m.Status {
+
+	d.catchUp(m)
+}
+
+// isReplaced reports whether the device has a newer connection than an announced session.
+func (d *deviceActor) isReplaced(m *resume) bool {
+	// The core has applied the session's record, and then that of another connection. A connection to a
+	// dead process does not count.
+	laterInLog := m.applied && m.known.Connected && m.known.Session != m.Session
+	if laterInLog && d.system.alive(m.known.Session) {
+		return true
+	}
+
+	// The actor may know a later record than the core did. A session without a record has only just begun.
+	hasOther := d.current != nil && d.current.Session != m.Session
+	return hasOther && m.Offset > 0 && d.offset > m.Offset
+}
+
+// catchUp makes up for what a resumed session has missed while it had no actor.
+func (d *deviceActor) catchUp(m *resume) {
+	sameIdentity := m.known.Known && m.known.ETag == m.ETag && m.known.Status == m.Status
+	if !sameIdentity {
 		d.tell(&identityChanged{})
 	}
-	if m.applied && (!m.known.Connected || m.known.Session != m.Session) {
+
+	connectedInLog := m.known.Connected && m.known.Session == m.Session
+	if m.applied && !connectedInLog {
 		d.tell(&recordAgain{})
 	}
+
 	// A change that was held while m was on its way must precede the notices behind m in the mailbox,
 	// because a connection ignores a patch that is older than its last patch.
 	held := slices.Concat(m.missed, d.system.held(d.system.registry.PartitionOf(d.ref.Device), d.ref))
 	d.tellMissed(&desiredGap{session: m.Session, has: m.Desired, newest: m.known.Desired, held: held})
+
 	d.sendWaiting()
 	if !m.known.NoCommands {
 		d.fetchCommands()

@@ -13,7 +13,6 @@ import (
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/actors/wire"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/internal/rowtable"
 	"github.com/gemello/gemello/internal/share"
 )
 
@@ -114,7 +113,7 @@ func New(ctx context.Context, o Options) *System {
 	sys.Connections = &Connections{
 		system:      sys,
 		limit:       o.DeviceLimit,
-		byPartition: map[int32]*rowtable.Table[connection]{},
+		byPartition: map[int32]any{},
 		telling:     map[int32]context.CancelFunc{},
 	}
 	sys.Connections.registerDeviceLimit(o.Registerer)

@@ -20,6 +20,7 @@ func ask[R any](ctx context.Context, sys *System, ref device.Ref, m any) (r R, e
 	if err != nil {
 		return r, err
 	}
+
 	r, ok := sys.sent(answer).(R)
 	if !ok {
 		return r, device.ErrUnavailable
@@ -30,9 +31,10 @@ func ask[R any](ctx context.Context, sys *System, ref device.Ref, m any) (r R, e
 // request sends a message to the actor of an entity, wherever it is, and returns its reply.
 func (sys *System) request(ctx context.Context, ref device.Ref, m any) (any, error) {
 	p := sys.registry.PartitionOf(ref.Device)
-	if sys.owners == nil || p < 0 || sys.owners.Here(p) {
+	if sys.servedHere(p) {
 		return sys.requestHere(ctx, ref.String(), sys.sent(m))
 	}
+
 	b, err := sys.codec.Encode(m)
 	if err != nil {
 		return nil, err
@@ -52,10 +54,11 @@ func (sys *System) requestHere(ctx context.Context, entity string, m any) (any, 
 // send is request without a reply: it does not block.
 func (sys *System) send(entity string, m any) {
 	p := sys.registry.PartitionOf(device.ParseRef(entity).Device)
-	if _, own := m.(ownMessage); own || sys.owners == nil || p < 0 || sys.owners.Here(p) {
+	if _, own := m.(ownMessage); own || sys.servedHere(p) {
 		sys.sendHere(entity, m, 0)
 		return
 	}
+
 	b, err := sys.codec.Encode(m)
 	if err == nil {
 		err = sys.owners.TellOwner(p, &ToActor{entity, b})
@@ -65,6 +68,17 @@ func (sys *System) send(entity string, m any) {
 		sys.logger.Debug("cannot forward a message to the node that owns a device", "device", entity, "type", reflect.TypeOf(m), "err", err)
 		sys.registry.CountRefused()
 	}
+}
+
+// sendAfter is send after a delay.
+func (sys *System) sendAfter(delay time.Duration, entity string, m any) {
+	time.AfterFunc(delay, func() { sys.send(entity, m) })
+}
+
+// servedHere reports whether messages about a partition go to the actors of this process. An invalid
+// device ID has a negative partition, and the mailboxes refuse it.
+func (sys *System) servedHere(p int32) bool {
+	return sys.owners == nil || p < 0 || sys.owners.Here(p)
 }
 
 // Messages that must not get lost are sent again while a mailbox is full.
@@ -82,6 +96,7 @@ func (sys *System) sendHere(entity string, msg any, tries int) {
 	if _, own := msg.(ownMessage); !own {
 		msg = sys.sent(msg)
 	}
+
 	err := sys.mailboxes.Send(entity, msg)
 	switch {
 	case err == nil:
@@ -101,13 +116,14 @@ func (sys *System) Notify(notice partition.Notice) error {
 	return sys.mailboxes.Notify(notice.Ref.String(), notice)
 }
 
-// tellSession sends what an actor has to say to the gateway of a session. It is false when
+// tellSession sends what an actor has to say to the connection of a session. It reports false if
 // the client can't be reached.
 func (sys *System) tellSession(ref device.Ref, session string, m any) bool {
 	process := registry.ProcessOf(session)
 	if sys.owners == nil || process == sys.process {
 		return sys.Connections.deliver(ref, session, sys.sent(m))
 	}
+
 	b, err := sys.codec.Encode(m)
 	if err != nil {
 		return false
@@ -123,10 +139,12 @@ func (sys *System) TellConnection(t *ToSession) {
 	if err != nil || sys.Connections.deliver(ref, t.Session, m) {
 		return
 	}
+
 	if sys.Connections.get(ref, t.Session) == nil {
 		sys.send(t.Entity, &detach{Session: t.Session, At: sys.now()})
 		return
 	}
+
 	switch call := m.(type) {
 	case *methodRequest:
 		sys.send(t.Entity, &undelivered{call.RID})
