@@ -53,5 +53,5 @@ func (c *Caller) CheckCall(ctx context.Context, ref device.Ref, condition string
 	case pollable && s.MayPoll: // the sensor can fetch the message over HTTPS
 		return err
 	}
-	return fmt.Errorf("%w: %s is a sensor without a connection of its own, so it receives no messages or method calls; send to its gateway, or use gemello device set with a field that has 'write: topic.TOPIC'", device.ErrArgument, ref)
+	return fmt.Errorf("%w: %s is a sensor without a direct connection, so it receives no messages or method calls; send to its gateway, or use gemello device set with a field that has 'write: topic.TOPIC'", device.ErrArgument, ref)
 }

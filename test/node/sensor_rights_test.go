@@ -41,7 +41,7 @@ func TestALimitedOperatorReachesOnlyTheGroupsSensors(t *testing.T) {
 	r.wantMessages(app, "z/Hall way=1")
 	r.want(201, `POST /devices/milan-1/commands {"body":"2","mqttTopic":"z/all/set"}`)
 	r.wantMessages(gateway, "z/all/set=2")
-	r.want(400, "POST /devices/milan-2/commands "+command, "without a connection of its own")
+	r.want(400, "POST /devices/milan-2/commands "+command, "without a direct connection")
 
 	// The gateway is shared with Rome.
 	assign("vault", "rome-1")
