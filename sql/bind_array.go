@@ -6,6 +6,7 @@ import (
 	"github.com/gemello/gemello/sql/library"
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // arrayCall binds the calls whose meaning depends on the type of an array. It returns nil for any other call.
@@ -29,10 +30,11 @@ func (b *binder) arrayCall(x *syntax.Call, name string) syntax.Expr {
 	case name == syntax.Quantified:
 		args[0], args[1] = b.coerce(args[0], right.Element()), b.coerce(args[1], left.Array())
 		if left.IsLength() || (!isLoose(right.Element()) && b.clashes(args[0], right.Element())) || (left.IsTime() && right.Element().IsTime() && left > right.Element()) {
-			return b.fail(syntax.ErrorAt(at, "a cast, or a subquery with unnest", "ANY and ALL cannot be applied to the types %s and %s", left, right))
+			return b.fail(syntax.ErrorOf(errkind.WrongOperand, at, "a cast, or a subquery with unnest",
+				"ANY and ALL cannot be applied to the types %s and %s", left, right))
 		}
 	case name == syntax.ConcatOperator && max(left, right) == syntax.TypeJSON && !min(left, right).IsText():
-		return b.fail(syntax.ErrorAt(at, "json_build_object, or ::text to join texts", "the operator || is not supported for JSON"))
+		return b.fail(syntax.ErrorOf(errkind.NotSupported, at, "json_build_object, or ::text to join texts", "the operator || is not supported for JSON"))
 	case syntax.EqualNames(name, syntax.DistinctOperator) && sameFamily(left, syntax.TypeJSON) && sameFamily(left, right):
 		first, second := b.fromLibrary(at, syntax.ArrayOfValues, args[0]), b.fromLibrary(at, syntax.ArrayOfValues, args[1]) // so that NULL is a value
 		return b.operation("=", b.fromLibrary(at, library.Equal, first, second), b.truthAt(at, false))
@@ -54,7 +56,7 @@ func (b *binder) arrayCall(x *syntax.Call, name string) syntax.Expr {
 func (b *binder) arrayOf(at syntax.Pos, elements ...syntax.Expr) syntax.Expr {
 	t := b.valueType(addresses(elements)...)
 	if t.IsArray() {
-		return b.fail(syntax.ErrorAt(at, "json_build_array", "arrays with several dimensions are not supported"))
+		return b.fail(syntax.ErrorOf(errkind.NotSupported, at, "json_build_array", "arrays with several dimensions are not supported"))
 	}
 	return b.typed(b.fromLibrary(at, syntax.ArrayOfValues, elements...), t.Array())
 }

@@ -6,13 +6,15 @@ import (
 
 	"github.com/gemello/gemello/sql/civil"
 	"github.com/gemello/gemello/sql/syntax"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // call gives a call whose arguments are bound its type and its meaning.
 func (b *binder) call(x *syntax.Call) syntax.Expr {
 	name := strings.ToUpper(x.Name)
 	if syntax.IsAggregateCall(x) && syntax.ContainsExpr(x, syntax.IsWindowCall) {
-		return b.fail(syntax.ErrorAt(x.Pos, "", "an aggregate cannot contain a window function; compute the window function in a subquery, and aggregate its column"))
+		return b.fail(syntax.ErrorOf(errkind.Grouping, x.Pos, "",
+			"an aggregate cannot contain a window function; compute the window function in a subquery, and aggregate its column"))
 	}
 	if y := b.sessionCall(x); y != nil {
 		return y
@@ -204,7 +206,8 @@ func (b *binder) timeCall(x *syntax.Call, name string) syntax.Expr {
 		return b.types[args[i]]
 	}
 	needsTime := func(t syntax.Type) syntax.Expr {
-		return b.fail(syntax.ErrorAt(x.Pos, "a time; TO_TIMESTAMP converts Unix seconds, and ROUND or ::text formats a number", "%s cannot take a value of the type %s", name, t))
+		return b.fail(syntax.ErrorOf(errkind.WrongOperand, x.Pos, "a time; TO_TIMESTAMP converts Unix seconds, and ROUND or ::text formats a number",
+			"%s cannot take a value of the type %s", name, t))
 	}
 	switch {
 	case name == syntax.IntervalFunction && b.postgres && len(args) == 1:

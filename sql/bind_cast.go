@@ -5,6 +5,7 @@ import (
 
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // convert binds x::type.
@@ -95,7 +96,7 @@ func (b *binder) castOperand(x syntax.Expr, to syntax.Type) syntax.Expr {
 		from.IsNumber() && (to == syntax.TypeBoolean || to == syntax.TypeInterval):
 		return x
 	}
-	return b.fail(syntax.ErrorAt(x.Position(), remedy(from, to), "cannot cast the type %s to %s", from, to))
+	return b.fail(syntax.ErrorOf(errkind.CannotCast, x.Position(), remedy(from, to), "cannot cast the type %s to %s", from, to))
 }
 
 // mayBeField reports whether an expression can be a field of a payload, which gemello's dialect does not convert.

@@ -5,41 +5,44 @@ import (
 
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // checkConstants fails if a constant part of an expression has no value, as 1 / 0. Only the largest constant
 // parts are computed, because a CASE may guard the smaller ones.
 func (b *binder) checkConstants(x syntax.Expr) {
 	for _, part := range constantParts(x) {
-		if b.err != nil || syntax.IsLeaf(part) {
-			continue
-		}
-		c := newCompilation(b.o).newCompiler(&syntax.Select{From: &syntax.SourceItem{}}, false)
-		c.patterns = b.patterns
-		compiled, err := c.expr(part)
-		if err != nil {
-			continue // the compiler of the stage reports that
-		}
-		e := &Env{}
-		v := compiled.eval(e)
-		switch at, text := part.Position(), syntax.Clip(syntax.PrintExpr(part)); {
-		case e.exhausted(): // a row may take more work than a constant
-		case len(e.Errors) > 0:
-			b.fail(syntax.ErrorAt(at, "", "cannot compute %v", &e.Errors[0]))
-		case e.Counts.DivisionsByZero > 0:
-			b.fail(syntax.ErrorAt(at, "", "cannot compute %s: division by zero", text))
-		case e.Counts.Overflows > 0, b.types[part] == syntax.TypeInteger && v.Kind() == windows.Bigint && !fitsInteger(v.Bigint()):
-			b.fail(syntax.ErrorAt(at, "", "cannot compute %s: %s", text, outOfRange(b.types[part])))
+		if b.err == nil && !syntax.IsLeaf(part) {
+			b.checkConstant(part)
 		}
 	}
 }
 
-// outOfRange is the reason for an overflow. The port chooses the SQLSTATE by these words.
-func outOfRange(t syntax.Type) string {
-	if t.IsTime() || t.IsLength() {
-		return "the time is out of range"
+// checkConstant computes an expression that depends on no row, and fails if the expression has no value.
+func (b *binder) checkConstant(x syntax.Expr) {
+	c := newCompilation(b.o).newCompiler(&syntax.Select{From: &syntax.SourceItem{}}, false)
+	c.patterns = b.patterns
+	compiled, err := c.expr(x)
+	if err != nil {
+		return // the compiler of the stage reports that
 	}
-	return "the result is out of range for its type"
+
+	e := &Env{}
+	v := compiled.eval(e)
+	exceedsInteger := b.types[x] == syntax.TypeInteger && v.Kind() == windows.Bigint && !fitsInteger(v.Bigint())
+
+	at := x.Position()
+	text := syntax.Clip(syntax.PrintExpr(x))
+	switch {
+	case e.exhausted(): // a row may take more work than a constant
+	case len(e.Errors) > 0:
+		b.fail(CannotCompute(at, e.Errors[0].Kind, e.Errors[0].Error()))
+	case e.Counts.DivisionsByZero > 0:
+		b.fail(CannotCompute(at, errkind.DivisionByZero, text+": division by zero"))
+	case e.Counts.Overflows > 0 || exceedsInteger:
+		kind, reason := outOfRange(b.types[x])
+		b.fail(CannotCompute(at, kind, text+": "+reason))
+	}
 }
 
 // constantParts returns the largest parts of an expression that depend on no row, except for those in a CASE that

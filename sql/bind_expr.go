@@ -7,6 +7,7 @@ import (
 	"github.com/gemello/gemello/sql/civil"
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 	"github.com/gemello/gemello/windows/timezone"
 )
 
@@ -134,7 +135,7 @@ func (b *binder) coerce(x syntax.Expr, to syntax.Type) syntax.Expr {
 }
 
 func invalidLiteral(l *syntax.Literal, t syntax.Type) error {
-	return syntax.ErrorAt(l.Pos, "", "%s is not a valid value of the type %s", syntax.Clip(syntax.PrintExpr(l)), t)
+	return syntax.ErrorOf(invalidValueKind(t), l.Pos, "", "%s is not a valid value of the type %s", syntax.Clip(syntax.PrintExpr(l)), t)
 }
 
 // readLiteral converts a string of the query, or returns false if the string is not a value of the type.
@@ -154,7 +155,7 @@ func (b *binder) readLiteral(v windows.Value, to syntax.Type) (windows.Value, bo
 // finite refuses to compute with 'infinity', which is only the last of all times here.
 func (b *binder) finite(x syntax.Expr) syntax.Expr {
 	if b.infinite[x] && b.postgres {
-		return b.fail(syntax.ErrorAt(x.Position(), "a comparison", "computing with an infinite time is not supported"))
+		return b.fail(syntax.ErrorOf(errkind.NotSupported, x.Position(), "a comparison", "computing with an infinite time is not supported"))
 	}
 	return x
 }
@@ -389,7 +390,7 @@ func (b *binder) noOperator(x *syntax.BinaryExpr) syntax.Expr {
 	if left.IsTime() || right.IsTime() || left.IsLength() || right.IsLength() {
 		expected = "an interval such as INTERVAL '1 hour', or EXTRACT(epoch FROM …) for a number"
 	}
-	return b.fail(syntax.ErrorAt(x.Pos, expected, "the operator %s cannot be applied to the types %s and %s", x.Op, left, right))
+	return b.fail(syntax.ErrorOf(errkind.WrongOperand, x.Pos, expected, "the operator %s cannot be applied to the types %s and %s", x.Op, left, right))
 }
 
 // arrangeTimes puts the time of a sum and the interval of a product first, and gives strings their types.

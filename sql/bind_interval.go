@@ -6,6 +6,7 @@ import (
 	"github.com/gemello/gemello/sql/civil"
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // This file binds the intervals and the times of day of PostgreSQL's dialect. For their values, see
@@ -84,7 +85,7 @@ func (b *binder) intervalPart(x *syntax.Call) syntax.Expr {
 	}
 	if l := syntax.LiteralOf(x.Args[0]); l != nil && isClock {
 		if unit, ok := civil.Unit(l.Value.Str()); ok && unit.Ticks == 0 {
-			return b.fail(syntax.ErrorAt(l.Pos, "hour, minute, second or epoch", "%s is not a part of a time of day", syntax.PrintExpr(l)))
+			return b.fail(syntax.ErrorOf(errkind.InvalidArgument, l.Pos, "hour, minute, second or epoch", "%s is not a part of a time of day", syntax.PrintExpr(l)))
 		}
 	}
 	return b.callOf(syntax.TypeDouble, intervalField, x.Args[0], operand)

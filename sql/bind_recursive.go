@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/sql/syntax"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // recursion is a step of WITH RECURSIVE. Its last SELECT reads the rows of the previous round under the step's name.
@@ -47,7 +48,8 @@ func (b *binder) recursiveSource(item *syntax.SourceItem, r *recursion) *relatio
 	repeated := r.step.Queries[last]
 	if item.Step == r.self {
 		if r.node == nil || !slices.Contains(repeated.Sources(), item) {
-			b.fail(syntax.ErrorAt(at, "UNION ALL, and the name once in the FROM of the last SELECT, without ORDER BY or LIMIT", "this recursive use of %s is not supported", syntax.Clip(item.Name)))
+			b.fail(syntax.ErrorOf(errkind.NotSupported, at, "UNION ALL, and the name once in the FROM of the last SELECT, without ORDER BY or LIMIT",
+				"this recursive use of %s is not supported", syntax.Clip(item.Name)))
 			return &relation{block: b.oneRow(at)}
 		}
 		round := &recursiveNode{given: &Given{RoundOf: r.node.given}, header: r.node.header}

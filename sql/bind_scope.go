@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/sql/syntax"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // relation is the rows of a block under some column names: a table, or a SELECT that is being bound.
@@ -146,7 +147,8 @@ func (b *binder) named(columns []column, at syntax.Pos, name string) (found *col
 }
 
 func ambiguous(at syntax.Pos, name string) error {
-	return syntax.ErrorAt(at, "the alias of a table before the name, or different names with AS", "the column %s is ambiguous", syntax.Clip(syntax.WrittenAs(name)))
+	return syntax.ErrorOf(errkind.AmbiguousColumn, at, "the alias of a table before the name, or different names with AS",
+		"the column %s is ambiguous", syntax.Clip(syntax.WrittenAs(name)))
 }
 
 // listed returns the value at a path that begins with the name of one of some columns, or nil.
@@ -258,26 +260,26 @@ func (b *binder) checkUnlisted(x *syntax.ColumnRef, sc *scope) {
 	b.charge(x.Pos, (len(b.around)+len(sc.items))/64)
 	name := syntax.Clip(x.Path[0])
 	isName := func(s string) bool { return syntax.EqualNames(s, x.Path[0]) }
-	refuse := func(format string, args ...any) {
-		b.fail(syntax.ErrorAt(x.Pos, "", format+"; for a field of that name, put its table's alias before it", args...))
+	refuse := func(kind errkind.Kind, format string, args ...any) {
+		b.fail(syntax.ErrorOf(kind, x.Pos, "", format+"; for a field of that name, put its table's alias before it", args...))
 	}
 	if len(x.Path) > 1 {
 		for _, item := range b.around {
 			if isName(cmp.Or(item.Alias, item.Name)) {
-				refuse("the table %s cannot be named here; join it earlier, and write LATERAL before a subquery that uses it", name)
+				refuse(errkind.UnknownTable, "the table %s cannot be named here; join it earlier, and write LATERAL before a subquery that uses it", name)
 			} else if isName(item.Name) {
-				refuse("the table %s cannot be named here; use its alias %s", name, syntax.Clip(item.Alias))
+				refuse(errkind.UnknownTable, "the table %s cannot be named here; use its alias %s", name, syntax.Clip(item.Alias))
 			}
 		}
 		return
 	}
 	if sc.table(x.Path[0]) != nil {
-		refuse("%s is a table, and a whole row is not supported here; name one of its columns", name)
+		refuse(errkind.NotSupported, "%s is a table, and a whole row is not supported here; name one of its columns", name)
 	}
 	usesName := func(y syntax.Expr) bool { return slices.ContainsFunc(syntax.ColumnPath(y), isName) }
 	for _, item := range sc.items {
 		if isName(item.Alias) && !item.Implied && b.err == nil && !syntax.ContainsExpr(b.shared(item.Expr), usesName) {
-			refuse("the column %s does not exist yet, because this SELECT defines it; repeat its expression, or use a subquery", name)
+			refuse(errkind.UnknownColumn, "the column %s does not exist yet, because this SELECT defines it; repeat its expression, or use a subquery", name)
 		}
 	}
 }
@@ -290,9 +292,11 @@ func noColumn(x *syntax.ColumnRef, tables []*relation) error {
 		}
 	}
 	if len(names) == 0 {
-		return syntax.ErrorAt(x.Pos, "FROM with a table, or single quotes around a string", "the column %s does not exist", syntax.Clip(syntax.PrintExpr(x)))
+		return syntax.ErrorOf(errkind.UnknownColumn, x.Pos, "FROM with a table, or single quotes around a string",
+			"the column %s does not exist", syntax.Clip(syntax.PrintExpr(x)))
 	}
-	return syntax.ErrorAt(x.Pos, "one of "+syntax.ClipTo(strings.Join(names, ", "), 200), "the column %s does not exist", syntax.Clip(syntax.PrintExpr(x)))
+	return syntax.ErrorOf(errkind.UnknownColumn, x.Pos, "one of "+syntax.ClipTo(strings.Join(names, ", "), 200),
+		"the column %s does not exist", syntax.Clip(syntax.PrintExpr(x)))
 }
 
 func (s *scope) table(alias string) *relation {
@@ -365,7 +369,8 @@ func (b *binder) star(item syntax.SelectItem, sc *scope) (columns []column) {
 	} else if t := sc.table(item.Qualifier[0]); t != nil && len(item.Qualifier) == 1 {
 		columns = slices.Clone(t.columns)
 	} else if b.postgres {
-		b.fail(syntax.ErrorAt(item.Pos, "the alias of a table, or the members by their names", "%s.* is not supported", syntax.Clip(syntax.PathText(item.Qualifier))))
+		b.fail(syntax.ErrorOf(errkind.NotSupported, item.Pos, "the alias of a table, or the members by their names",
+			"%s.* is not supported", syntax.Clip(syntax.PathText(item.Qualifier))))
 	} else {
 		record := b.bind(&syntax.ColumnRef{Pos: item.Pos, Path: item.Qualifier}, sc)
 		columns = []column{{x: record, open: func(at syntax.Pos, path []string) syntax.Expr { return memberAt(b.shared(record), at, path) }}}

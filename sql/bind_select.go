@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // query binds a SELECT, or several whose rows are all kept. outer is nil unless they are a subquery.
@@ -143,7 +144,7 @@ func (b *binder) position(r *relation, l *syntax.Literal, clause string) syntax.
 	case slices.ContainsFunc(columns[:min(max(n, 0), int64(len(columns)))], func(c column) bool { return c.open != nil }):
 		return b.fail(syntax.ErrorAt(l.Pos, "a column name", "%s cannot count columns after *", clause))
 	case n < 1 || n > int64(len(columns)):
-		return b.fail(syntax.ErrorAt(l.Pos, "a position from 1 to "+decimal(len(columns)), "the query has no column %d for %s", n, clause))
+		return b.fail(syntax.ErrorOf(errkind.UnknownColumn, l.Pos, "a position from 1 to "+decimal(len(columns)), "the query has no column %d for %s", n, clause))
 	}
 	return b.shared(columns[n-1].x)
 }
@@ -232,7 +233,8 @@ func (b *binder) groupKey(r *relation, x syntax.Expr, sc *scope) syntax.Expr {
 // noteEmpty notes what the columns of a subquery that aggregates all of its rows are if it has no rows.
 func (b *binder) noteEmpty(r *relation, q *syntax.Select, sc *scope) {
 	if q.Having != nil {
-		b.fail(syntax.ErrorAt(q.Having.Position(), "", "HAVING without GROUP BY is not supported in a subquery that refers to the outer query; compare the subquery's value outside of it"))
+		b.fail(syntax.ErrorOf(errkind.NotSupported, q.Having.Position(), "",
+			"HAVING without GROUP BY is not supported in a subquery that refers to the outer query; compare the subquery's value outside of it"))
 	}
 	for _, c := range r.columns {
 		value, _ := syntax.RewriteWhole(b.shared(c.x), func(x syntax.Expr) (syntax.Expr, bool) {

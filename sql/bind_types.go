@@ -6,6 +6,7 @@ import (
 
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // In PostgreSQL's dialect, every value of an expression has the expression's type:
@@ -88,7 +89,8 @@ func (b *binder) number(x syntax.Expr) syntax.Expr {
 }
 
 func (b *binder) wrongType(x syntax.Expr, to syntax.Type) syntax.Expr {
-	return b.fail(syntax.ErrorAt(x.Position(), remedy(b.types[x], to), "%s has the type %s, but must have the type %s", syntax.Clip(syntax.PrintExpr(x)), b.types[x], to))
+	return b.fail(syntax.ErrorOf(wrongTypeKind(to), x.Position(), remedy(b.types[x], to),
+		"%s has the type %s, but must have the type %s", syntax.Clip(syntax.PrintExpr(x)), b.types[x], to))
 }
 
 // remedy says what to write where two types do not go together.
@@ -176,11 +178,12 @@ func (b *binder) unify(xs ...*syntax.Expr) syntax.Type {
 		switch t := b.types[*x]; {
 		case *x == nil:
 		case t.IsArray():
-			b.fail(syntax.ErrorAt((*x).Position(), "= or <> between two arrays, or = ANY (…)", "this comparison is not supported for arrays"))
+			b.fail(syntax.ErrorOf(errkind.NotSupported, (*x).Position(), "= or <> between two arrays, or = ANY (…)", "this comparison is not supported for arrays"))
 		case b.postgres && common == syntax.TypeJSON && !slices.ContainsFunc(xs, func(x *syntax.Expr) bool { return !b.isWholeJSON(*x) }):
-			b.fail(syntax.ErrorAt((*x).Position(), "= or <> between two values, or a cast such as ::text", "this comparison is not supported for JSON"))
+			b.fail(syntax.ErrorOf(errkind.NotSupported, (*x).Position(), "= or <> between two values, or a cast such as ::text",
+				"this comparison is not supported for JSON"))
 		case b.clashes(*x, common):
-			b.fail(syntax.ErrorAt((*x).Position(), remedy(t, common), "a comparison cannot be applied to the types %s and %s", common, t))
+			b.fail(syntax.ErrorOf(errkind.WrongOperand, (*x).Position(), remedy(t, common), "a comparison cannot be applied to the types %s and %s", common, t))
 		case t == syntax.TypeUnknown && !b.isUntyped(*x) && isLoose(common): // the field's values decide how they compare
 		case common == syntax.TypeInterval:
 			*x = b.sortable(b.meet(*x, common))
@@ -260,7 +263,7 @@ func (b *binder) valueType(xs ...*syntax.Expr) syntax.Type {
 	result := common
 	for _, x := range xs {
 		if b.clashes(*x, common) {
-			b.fail(syntax.ErrorAt((*x).Position(), remedy(b.types[*x], common), "the types %s and %s cannot be matched", common, b.types[*x]))
+			b.fail(syntax.ErrorOf(errkind.TypeMismatch, (*x).Position(), remedy(b.types[*x], common), "the types %s and %s cannot be matched", common, b.types[*x]))
 		}
 		*x = b.meet(*x, common)
 		switch t := b.types[*x]; {

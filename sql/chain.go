@@ -3,6 +3,7 @@ package sql
 import (
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // A query can read the rows of another one: windows over windows, APPLY on what a window gives,
@@ -47,7 +48,7 @@ func (c *compiler) inputColumn(x *syntax.ColumnRef) (code, error) {
 		return code{}, errNoTwin(x)
 	}
 	if len(stars) == 0 || path[0] == syntax.MeasuredColumn { // * does not include $time
-		return code{}, syntax.ErrorAt(x.Pos, "a column that the step selects", "the step has no column %s", syntax.Clip(name))
+		return code{}, syntax.ErrorOf(errkind.UnknownColumn, x.Pos, "a column that the step selects", "the step has no column %s", syntax.Clip(name))
 	}
 	return varying(func(e *Env) (v windows.Value) {
 		for i := 0; i < len(stars) && v.IsNull(); i++ {

@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/sql/civil"
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 	"github.com/gemello/gemello/windows/timezone"
 )
 
@@ -142,7 +143,8 @@ func (c *compiler) bucketWidth(x *syntax.Call) (civil.Interval, error) {
 		v, err := c.constantArgument(x, 0, units)
 		width, ok := civil.Unit(v.Str())
 		if err == nil && !ok {
-			err = syntax.ErrorAt(arg.Position(), units+", or TIME_BUCKET for other widths", "%s is not a unit of time", syntax.Clip(syntax.PrintExpr(arg)))
+			err = syntax.ErrorOf(errkind.InvalidArgument, arg.Position(), units+", or TIME_BUCKET for other widths",
+				"%s is not a unit of time", syntax.Clip(syntax.PrintExpr(arg)))
 		}
 		return width, err
 	}
@@ -177,14 +179,16 @@ func (c *compiler) datePartCall(x *syntax.Call) (code, error) {
 	if subtracts = subtracts && minus.Op == "-" && !isInterval(minus.Y); !subtracts && !isInterval(operand) {
 		field := civil.Field(name.Str())
 		if field == nil {
-			return code{}, syntax.ErrorAt(x.Args[0].Position(), civil.FieldNames, "%s is not a part of a time", syntax.Clip(syntax.PrintExpr(x.Args[0])))
+			return code{}, syntax.ErrorOf(errkind.InvalidArgument, x.Args[0].Position(), civil.FieldNames,
+				"%s is not a part of a time", syntax.Clip(syntax.PrintExpr(x.Args[0])))
 		}
 		return c.ofTime(x, operand, func(t windows.Tick) windows.Value { return windows.FloatOf(field(t)) })
 	}
 	field := civil.IntervalField(name.Str())
 	ofSeconds := slices.Contains([]string{"epoch", "day", "hour", "minute", "second"}, strings.TrimSuffix(strings.ToLower(name.Str()), "s"))
 	if !ofSeconds {
-		return code{}, syntax.ErrorAt(x.Args[0].Position(), "epoch, day, hour, minute or second", "%s is not a part of an interval", syntax.Clip(syntax.PrintExpr(x.Args[0])))
+		return code{}, syntax.ErrorOf(errkind.InvalidArgument, x.Args[0].Position(), "epoch, day, hour, minute or second",
+			"%s is not a part of an interval", syntax.Clip(syntax.PrintExpr(x.Args[0])))
 	}
 	seconds, err := c.expr(operand)
 	if err == nil && subtracts && !c.o.Finite { // elsewhere in a pipeline, times cannot be subtracted
@@ -223,7 +227,7 @@ func (c *compiler) format(x *syntax.Call) (civil.Format, error) {
 		err = errors.New("the pattern is longer than " + decimal(maxPattern) + " bytes")
 	}
 	if err != nil {
-		return nil, syntax.ErrorAt(x.Args[1].Position(), "", "%v", err)
+		return nil, syntax.ErrorOf(errkind.Of(err), x.Args[1].Position(), "", "%v", err)
 	}
 	return f, nil
 }
@@ -251,7 +255,7 @@ func (c *compiler) toTimestamp(x *syntax.Call) (code, error) {
 			return windows.Value{}
 		}
 		if math.Abs(seconds) > civil.Seconds(windows.MaxTick) || !inRange(civil.Ticks(seconds)) {
-			return e.fail(x, v, "the number is out of range for Unix seconds; divide milliseconds by 1000.0")
+			return e.failAs(errkind.NumberOutOfRange, x, v, "the number is out of range for Unix seconds; divide milliseconds by 1000.0")
 		}
 		return windows.DatetimeOf(civil.Ticks(seconds))
 	}
@@ -266,7 +270,7 @@ func (c *compiler) toTimestamp(x *syntax.Call) (code, error) {
 			if t, ok := f.Parse(s, lenient); ok && s != "" {
 				return windows.DatetimeOf(t)
 			}
-			return e.fail(x, v, "the value does not match the pattern")
+			return e.failAs(errkind.InvalidTime, x, v, "the value does not match the pattern")
 		}
 	}
 	operand, err := c.expr(x.Args[0])

@@ -6,6 +6,7 @@ import (
 
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // givesRows reports whether a function can only follow APPLY.
@@ -152,7 +153,8 @@ func (c *compiler) aggregate(x *syntax.Call, kind windows.AggregateKind) (code, 
 	}
 	switch {
 	case x.Distinct && kind != windows.Count:
-		return code{}, syntax.ErrorAt(x.Pos, "", "%v(DISTINCT …) is not supported; only COUNT takes DISTINCT, so group by the value in an earlier step instead", kind)
+		return code{}, syntax.ErrorOf(errkind.NotSupported, x.Pos, "",
+			"%v(DISTINCT …) is not supported; only COUNT takes DISTINCT, so group by the value in an earlier step instead", kind)
 	case x.Star && kind != windows.Count:
 		return code{}, syntax.ErrorAt(x.Pos, "a column or another expression", "%v cannot take * as its argument", kind)
 	case !x.Star:

@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // code is a compiled expression. It holds no state, so that any number of
@@ -234,7 +235,8 @@ func (c *compiler) resultColumn(x *syntax.ColumnRef) (code, error) {
 }
 
 func notGrouped(at syntax.Pos, column string) error {
-	return syntax.ErrorAt(at, "", "the column %s is neither in GROUP BY nor inside an aggregate; add it to GROUP BY, or use an aggregate such as MAX", column)
+	return syntax.ErrorOf(errkind.Grouping, at, "",
+		"the column %s is neither in GROUP BY nor inside an aggregate; add it to GROUP BY, or use an aggregate such as MAX", column)
 }
 
 // prefixes yields the columns that a column is a member of, the longest first, each with the path
@@ -274,7 +276,7 @@ func (c *compiler) unary(x *syntax.UnaryExpr) (code, error) {
 		case isNumber(&v) && op == '+':
 			return v
 		}
-		return e.fail(x, v, "the operator "+x.Op+" cannot be applied to a value of the type "+v.Kind().String())
+		return e.failAs(errkind.WrongOperand, x, v, "the operator "+x.Op+" cannot be applied to a value of the type "+v.Kind().String())
 	}, v), nil
 }
 

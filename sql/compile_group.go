@@ -5,6 +5,7 @@ import (
 
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // recommendedSpan is the longest window that needs no warning; maxSpan is the
@@ -179,7 +180,8 @@ func spanTicks(s syntax.Span, least windows.Tick) (windows.Tick, error) {
 	case t < least && least > 0:
 		return 0, syntax.ErrorAt(s.Pos, "a positive number", "the duration %s is zero or negative", s.Text("Duration"))
 	case t < least:
-		return 0, syntax.ErrorAt(s.Pos, "at most "+decimal(int(maxSpan/windows.Day))+" days in either direction", "the duration %s is out of range", s.Text("Duration"))
+		return 0, syntax.ErrorOf(errkind.NumberOutOfRange, s.Pos, "at most "+decimal(int(maxSpan/windows.Day))+" days in either direction",
+			"the duration %s is out of range", s.Text("Duration"))
 	}
 	return t, nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/sql/library"
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // libraryMark ends the name of a call that the binder has found in package library. No script can write such a
@@ -53,7 +54,7 @@ func (c *compiler) callLibrary(x *syntax.Call, f *library.Function) (code, error
 		}
 		v, err := eval(e, a)
 		if err != nil {
-			return e.fail(x, a[0], err.Error())
+			return e.failWith(x, a[0], err)
 		}
 		if !e.copies(&v) || !e.spend(len(v.Array())*elementWork) {
 			return windows.Value{}
@@ -94,7 +95,7 @@ func (c *compiler) regexFunction(x *syntax.Call, f *library.Function, args []cod
 		var err error
 		fixed, err = postgresRegex(pattern.Str(), letters.Str(), func(work int) bool { return c.spend(x.Pos, work/2) == nil })
 		if err != nil {
-			return nil, syntax.ErrorAt(x.Args[1].Position(), "", "%v", err)
+			return nil, syntax.ErrorOf(errkind.Of(err), x.Args[1].Position(), "", "%v", err)
 		}
 	}
 	return func(e *Env, a []windows.Value) (_ windows.Value, err error) {

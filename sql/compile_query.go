@@ -6,6 +6,7 @@ import (
 
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // compile compiles one query that reads a source, and adds what hinders it to the faults.
@@ -44,7 +45,12 @@ func (u *compilation) newCompiler(s *syntax.Select, checking bool) *compiler {
 
 // warn notes something that is legal and probably not meant.
 func (c *compiler) warn(at syntax.Pos, text string) {
-	if w := (syntax.Warning{Pos: at, Msg: text}); !slices.Contains(c.q.Warnings, w) {
+	c.addWarning(syntax.Warning{Pos: at, Msg: text})
+}
+
+// addWarning adds a warning, unless the query has it already.
+func (c *compiler) addWarning(w syntax.Warning) {
+	if !slices.Contains(c.q.Warnings, w) {
 		c.q.Warnings = append(c.q.Warnings, w)
 	}
 }
@@ -150,7 +156,8 @@ func boundTo(names map[string]string, name string) (topic string, bound bool) {
 // refuse reports the clauses of a query that can't run yet.
 func (c *compiler) refuse(s *syntax.Select) {
 	if s.Top != nil {
-		c.faults.add(syntax.ErrorAt(s.Top.Pos, "", "TOP is not supported in a pipeline; rank the records of a window with CollectTop(n) OVER (ORDER BY …), "+syntax.OrPast))
+		c.faults.add(syntax.ErrorOf(errkind.NotSupported, s.Top.Pos, "",
+			"TOP is not supported in a pipeline; rank the records of a window with CollectTop(n) OVER (ORDER BY …), "+syntax.OrPast))
 	}
 	c.refuseTableAsStream(s)
 	if s.Emit != nil && s.Emit.Early {

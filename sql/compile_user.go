@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/internal/spelling"
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // Calls of user functions are inlined with their steps like any expression, so one call in the text
@@ -95,8 +96,9 @@ func (c *compiler) userFunction(x *syntax.Call) (*UserFunction, error) {
 	case i >= 0:
 		f.Name, f.Code = names[i], c.o.Functions[names[i]]
 	case !c.o.Assume:
-		return nil, syntax.ErrorAt(x.Pos, "", "the function %s is not defined%s; add its JavaScript file to the pipeline with functions: {%s: %[3]s.js} "+
-			"(Azure Machine Learning and WebAssembly functions are not supported)", syntax.Clip(x.Name), spelling.DidYouMean(name, names), syntax.Clip(name))
+		return nil, syntax.ErrorOf(errkind.NotSupported, x.Pos, "",
+			"the function %s is not defined%s; add its JavaScript file to the pipeline with functions: {%s: %[3]s.js} "+
+				"(Azure Machine Learning and WebAssembly functions are not supported)", syntax.Clip(x.Name), spelling.DidYouMean(name, names), syntax.Clip(name))
 	case !slices.ContainsFunc(c.warnings, func(w syntax.Warning) bool { return w.Msg == assumedFunction(f) }):
 		c.warnings = append(c.warnings, syntax.Warning{Pos: x.Pos, Msg: assumedFunction(f)})
 	}
@@ -124,11 +126,11 @@ func (c *compiler) userFunction(x *syntax.Call) (*UserFunction, error) {
 func (c *compiler) unknownCall(x *syntax.Call) *syntax.Error {
 	for name := range c.o.Functions {
 		if syntax.EqualNames(name, x.Name) {
-			return syntax.ErrorAt(x.Pos, "udf."+x.Name+", or uda."+x.Name+" for an aggregate", "unknown function %s", x.Name)
+			return syntax.ErrorOf(errkind.UnknownFunction, x.Pos, "udf."+x.Name+", or uda."+x.Name+" for an aggregate", "unknown function %s", x.Name)
 		}
 	}
 	if instead := foreignToFinite(strings.ToUpper(x.Name)); c.o.Finite && instead != "" {
-		return syntax.ErrorAt(x.Pos, instead, "unknown function %s", syntax.Clip(x.Name))
+		return syntax.ErrorOf(errkind.UnknownFunction, x.Pos, instead, "unknown function %s", syntax.Clip(x.Name))
 	}
 	return unknownFunction(x)
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // Aggregates over the values of a group one by one (windows.Aggregate): percentiles, and lists
@@ -91,7 +92,8 @@ func shareOf(x syntax.Expr, name string) (float64, error) {
 			return share, nil
 		}
 	}
-	return 0, syntax.ErrorAt(x.Position(), "a number from 0 to 1, such as 0.95", "%s cannot compute the percentile %s", name, syntax.PrintExpr(x))
+	return 0, syntax.ErrorOf(errkind.CannotCompute, x.Position(), "a number from 0 to 1, such as 0.95",
+		"%s cannot compute the percentile %s", name, syntax.PrintExpr(x))
 }
 
 // single compiles an aggregate of one expression.

@@ -85,7 +85,7 @@ func (c *compiler) conversion(x *syntax.Call) (code, error) {
 			}
 			return w
 		case how == strictly:
-			e.fail(printed{x.Args[0]}, v, "this is not a valid value of the type "+to.String())
+			e.failAs(invalidValueKind(to), printed{x.Args[0]}, v, "this is not a valid value of the type "+to.String())
 		case how != quietly:
 			e.Remarks.Report(remark.Event{Kind: d.kind, Text: text, Value: v, Tentative: true})
 		}

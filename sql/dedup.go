@@ -6,6 +6,7 @@ import (
 
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // Dedup is the DEDUPLICATE BY of a leaf.
@@ -27,7 +28,8 @@ func dedupInto(d syntax.DedupClause, inner *syntax.Select, st *step) (syntax.Ded
 	case inner.From.Dedup.Keys != nil:
 		return d, syntax.ErrorAt(d.Pos, "", "the step %s already has DEDUPLICATE BY; remove one of the two clauses", syntax.Clip(st.name))
 	case len(st.queries) > 1 || inner.Input != nil || len(inner.Applies)+len(inner.Group) > 0:
-		return d, syntax.ErrorAt(d.Pos, "", "DEDUPLICATE BY cannot be applied to the step %s, which does more than select and filter records; move DEDUPLICATE BY into the step, after its source", syntax.Clip(st.name))
+		return d, syntax.ErrorOf(errkind.WrongOperand, d.Pos, "",
+			"DEDUPLICATE BY cannot be applied to the step %s, which does more than select and filter records; move DEDUPLICATE BY into the step, after its source", syntax.Clip(st.name))
 	case inner.Where != nil: // the NULL keeps a record that the step filters out from counting as a first copy
 		passes := &syntax.CaseExpr{Pos: d.Pos, Whens: []syntax.When{{Cond: inner.Where, Then: &syntax.Literal{Pos: d.Pos, Value: windows.BigintOf(1)}}}}
 		d.Keys = append([]syntax.Expr{passes}, d.Keys...)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 	"github.com/gemello/gemello/windows/remark"
 )
 
@@ -100,25 +101,39 @@ func (e *Env) column(i int) windows.Value { return e.values[e.index[i]] }
 
 // fail notes a row error and returns NULL. The text of x is all that evaluation knows of an expression.
 func (e *Env) fail(x fmt.Stringer, v windows.Value, reason string) windows.Value {
+	return e.failAs(errkind.Other, x, v, reason)
+}
+
+// failWith is fail for a function's error, which keeps its kind.
+func (e *Env) failWith(x fmt.Stringer, v windows.Value, err error) windows.Value {
+	return e.failAs(errkind.Of(err), x, v, err.Error())
+}
+
+// failAs is fail for an error of a kind.
+func (e *Env) failAs(kind errkind.Kind, x fmt.Stringer, v windows.Value, reason string) windows.Value {
 	if len(e.Errors) < MaxRowErrors {
 		text := x.String()
-		e.Errors = append(e.Errors, RowError{text, v, reason})
+		e.Errors = append(e.Errors, RowError{Expr: text, Value: v, Reason: reason, Kind: kind})
 		e.work += errorWork + len(text)*textWork
 	}
 	return windows.Value{}
 }
 
 // refuse notes a row error about a part of the query that is no expression.
-func (e *Env) refuse(part, reason string) {
+func (e *Env) refuse(part, reason string) { e.refuseAs(errkind.Other, part, reason) }
+
+// refuseAs is refuse for an error of a kind.
+func (e *Env) refuseAs(kind errkind.Kind, part, reason string) {
 	if len(e.Errors) < MaxRowErrors {
-		e.Errors = append(e.Errors, RowError{Expr: part, Reason: reason})
+		e.Errors = append(e.Errors, RowError{Expr: part, Reason: reason, Kind: kind})
 	}
 }
 
 // overflowOf is overflow for integers and times, which is an error in PostgreSQL's dialect.
 func (e *Env) overflowOf(t syntax.Type) windows.Value {
 	if e.query != nil && e.query.Strict {
-		e.refuse("a value of the type "+t.String(), outOfRange(t))
+		kind, reason := outOfRange(t)
+		e.refuseAs(kind, "a value of the type "+t.String(), reason)
 	}
 	return e.overflow()
 }

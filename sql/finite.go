@@ -6,6 +6,7 @@ import (
 
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // A finite query reads a range of records that has an end (see [Options.Finite]), so it can total
@@ -70,7 +71,7 @@ func sortExpr(s *syntax.Select, x syntax.Expr) (syntax.Expr, error) {
 			return nil, syntax.ErrorAt(l.Pos, "a column name", "ORDER BY cannot count columns after *")
 		}
 		if n < 1 || n > int64(len(s.Items)) {
-			return nil, syntax.ErrorAt(l.Pos, "a position from 1 to "+decimal(len(s.Items)), "the query has no column %d to sort by", n)
+			return nil, syntax.ErrorOf(errkind.UnknownColumn, l.Pos, "a position from 1 to "+decimal(len(s.Items)), "the query has no column %d to sort by", n)
 		}
 		return s.Items[n-1].Expr, nil
 	}

@@ -3,6 +3,7 @@ package sql
 import (
 	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // maxCopied limits the bytes that one row of a finite query hands to the next step, or to its aggregates.
@@ -16,7 +17,7 @@ func limitStepRow(values []windows.Value, env *Env) {
 	size := 0
 	for i := range values {
 		if size += copiedSize(&values[i]); size > maxCopied {
-			env.refuse("SELECT", "the row of a step is larger than the limit of "+mebibytes(maxCopied)+"; select fewer or shorter columns")
+			env.refuseAs(errkind.LimitExceeded, "SELECT", "the row of a step is larger than the limit of "+mebibytes(maxCopied)+"; select fewer or shorter columns")
 			return
 		}
 	}
@@ -32,7 +33,8 @@ func (q *Query) limitArgs(args []windows.Value, env *Env) {
 			continue
 		}
 		if size += copiedSize(&args[a.Arg]); size > maxCopied {
-			env.refuse("SELECT", "the arguments of the aggregates are larger than the limit of "+mebibytes(maxCopied)+" for one row; aggregate fewer or shorter values")
+			env.refuseAs(errkind.LimitExceeded, "SELECT",
+				"the arguments of the aggregates are larger than the limit of "+mebibytes(maxCopied)+" for one row; aggregate fewer or shorter values")
 			return
 		}
 	}

@@ -145,7 +145,7 @@ func (c *compiler) callSession(x *syntax.Call, f *SessionFunction) (code, error)
 		}
 		v, err := f.call(values)
 		if err != nil {
-			return e.fail(x, windows.Value{}, err.Error())
+			return e.failWith(x, windows.Value{}, err)
 		}
 		return v
 	}

@@ -3,6 +3,7 @@ package sql
 import (
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // SubqueryKind says what a subquery in an expression is asked.
@@ -56,7 +57,8 @@ func (c *compiler) subquery(x *syntax.Call) (code, error) {
 		v, single := e.Subqueries[number].Find(e.stack[base:])
 		e.stack = e.stack[:base]
 		if !single {
-			e.refuse("a single value", "the subquery in line "+decimal(x.Line)+" has more than one row; use an aggregate, or ORDER BY with LIMIT 1")
+			e.refuseAs(errkind.SeveralRows, "a single value",
+				"the subquery in line "+decimal(x.Line)+" has more than one row; use an aggregate, or ORDER BY with LIMIT 1")
 			return windows.Value{}
 		}
 		return v

@@ -7,6 +7,7 @@ import (
 	"github.com/gemello/gemello/internal/spelling"
 	"github.com/gemello/gemello/sql/library"
 	"github.com/gemello/gemello/sql/syntax"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // bucketAdvice replaces the time buckets of other dialects, which include their start and not their end.
@@ -54,20 +55,22 @@ func foreignToFinite(name string) string {
 func unknownFunction(x *syntax.Call) *syntax.Error {
 	name := syntax.Clip(x.Name)
 	if instead := foreignFunctions[strings.ToUpper(x.Name)]; instead != "" {
-		return syntax.ErrorAt(x.Pos, instead, "unknown function %s", name)
+		return syntax.ErrorOf(errkind.UnknownFunction, x.Pos, instead, "unknown function %s", name)
 	}
 	if _, ok := syntax.WindowWord(strings.ToUpper(x.Name)); ok {
 		return syntax.ErrorAt(x.Pos, "", "the window %s is allowed only as an item of GROUP BY", name)
 	}
 	if meant := spelling.DidYouMean(name, append(FunctionNames(), syntax.Tumbling.String(), syntax.Hopping.String())); meant != "" {
-		return syntax.ErrorAt(x.Pos, "", "unknown function %s%s", name, meant)
+		return syntax.ErrorOf(errkind.UnknownFunction, x.Pos, "", "unknown function %s%s", name, meant)
 	}
 	analysis := slices.Concat(library.Names(), syntax.Statistics, []string{"time_bucket_gapfill", "locf", "interpolate", "unnest"})
 	if slices.Contains(analysis, strings.ToLower(name)) {
-		return syntax.ErrorAt(x.Pos, "", "unknown function %s in this place; docs/reference/sql-analysis.md says which queries have it", name)
+		return syntax.ErrorOf(errkind.UnknownFunction, x.Pos, "",
+			"unknown function %s in this place; docs/reference/sql-analysis.md says which queries have it", name)
 	}
 	if meant := spelling.DidYouMean(name, analysis); meant != "" {
-		return syntax.ErrorAt(x.Pos, "", "unknown function %s%s", name, meant)
+		return syntax.ErrorOf(errkind.UnknownFunction, x.Pos, "", "unknown function %s%s", name, meant)
 	}
-	return syntax.ErrorAt(x.Pos, "", "unknown function %s; docs/reference/sql-functions.md lists all functions (Azure Machine Learning functions are not supported)", name)
+	return syntax.ErrorOf(errkind.UnknownFunction, x.Pos, "",
+		"unknown function %s; docs/reference/sql-functions.md lists all functions (Azure Machine Learning functions are not supported)", name)
 }

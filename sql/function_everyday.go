@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // everydayFunctions have the names and the meaning that PostgreSQL gives them.
@@ -58,7 +59,7 @@ var operatorFunctions = append([]function{
 		if v, ok := jsontext.Parse([]byte(a[0].Str())); ok && e.spend(len(a[0].Str())*parseWork) {
 			return v
 		}
-		return e.fail(expr, a[0], "the string is not valid JSON")
+		return e.failAs(errkind.InvalidText, expr, a[0], "the string is not valid JSON")
 	}},
 	{name: roundHalfEven, min: 1, max: 1, numeric: true, eval: wholeOr(math.RoundToEven)},
 	{name: syntax.RoundDecimal, min: 1, max: 2, numeric: true, eval: decimals(math.Round)},
@@ -85,7 +86,7 @@ func nearestInteger(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value 
 	if n, ok := e.cast(v, windows.Bigint); ok {
 		return n
 	}
-	return e.fail(expr, a[0], "cannot cast this "+a[0].Kind().String()+" value to an integer; use TRY_CAST to get NULL instead")
+	return e.failAs(errkind.NumberOutOfRange, expr, a[0], "cannot cast this "+a[0].Kind().String()+" value to an integer; use TRY_CAST to get NULL instead")
 }
 
 // decimals returns a function that rounds a number to some decimals. It works on the number's 15 significant

@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // geoStepWork is the work of a step of package geo.
@@ -27,7 +29,7 @@ var geoFunctions = []function{
 		}
 		v, err := geo.Point(latitude, longitude)
 		if err != nil {
-			return e.fail(x, a[0], err.Error())
+			return e.failWith(x, a[0], err)
 		}
 		return v
 	}},
@@ -58,7 +60,7 @@ func ofPoints(create func([]*geo.Shape) (windows.Value, error)) func(*Env, fmt.S
 		}
 		v, err := create(points)
 		if err != nil {
-			return e.fail(x, a[0], err.Error())
+			return e.failWith(x, a[0], err)
 		}
 		return v
 	}
@@ -98,24 +100,25 @@ func constantShape(arg code, forms shapeForms) (s *geo.Shape) {
 // shape reads a GeoJSON record, or text in GeoJSON or WKT. It returns nil for NULL, and with a row
 // error for any other value that is no geometry.
 func (e *Env) shape(x fmt.Stringer, v windows.Value, forms shapeForms) *geo.Shape {
-	s, reason := e.readShape(v, forms)
-	if reason != "" {
-		e.fail(x, v, reason)
+	s, err := e.readShape(v, forms)
+	if err != nil {
+		e.failWith(x, v, err)
 	}
 	return s
 }
 
-func (e *Env) readShape(v windows.Value, forms shapeForms) (s *geo.Shape, reason string) {
+func (e *Env) readShape(v windows.Value, forms shapeForms) (s *geo.Shape, err error) {
 	if v.IsNull() || !e.spend(len(v.Str())*parseWork) || !e.copies(&v) {
-		return nil, ""
+		return nil, nil
 	}
+
 	if text := strings.TrimSpace(v.Str()); strings.HasPrefix(text, "{") {
 		t := jsontext.Reader{Data: []byte(text)}
 		if t.Value(0, 0, &v) != len(text) {
-			return nil, "the text is not valid GeoJSON"
+			return nil, errors.New("the text is not valid GeoJSON")
 		}
 	}
-	var err error
+
 	switch isText := v.Kind() == windows.String; {
 	case isText && forms == exportedShapes:
 		s, err = geo.FromExtendedWKT(v.Str())
@@ -127,9 +130,9 @@ func (e *Env) readShape(v windows.Value, forms shapeForms) (s *geo.Shape, reason
 		s, err = geo.FromGeoJSON(&v)
 	}
 	if err != nil {
-		return nil, err.Error()
+		return nil, err
 	}
-	return s, ""
+	return s, nil
 }
 
 // relation compiles a geospatial function of two shapes.
@@ -197,9 +200,9 @@ func (t *Table) shapes(at int, x *Expr, forms shapeForms) []*geo.Shape {
 // nearRows returns the rows whose shapes may meet the shape that x gives for the record.
 func (e *Env) nearRows(scratch []int32, tree *geo.Index, x *Expr, forms shapeForms) []int32 {
 	v := x.Eval(e)
-	s, reason := e.readShape(v, forms)
-	if reason != "" {
-		e.refuse(x.text, reason)
+	s, err := e.readShape(v, forms)
+	if err != nil {
+		e.refuseAs(errkind.Of(err), x.text, err.Error())
 	}
 	if s == nil {
 		return scratch

@@ -7,6 +7,7 @@ import (
 	"github.com/gemello/gemello/sql/civil"
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // The names of the calls that a binder puts in for intervals and times. The binder has checked their arguments.
@@ -63,7 +64,7 @@ var intervalFunctions = []function{
 	{name: makeTime, min: 3, max: 3, eval: func(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 		t, ok := civil.Clock(asFloat(&a[0]), asFloat(&a[1]), asFloat(&a[2]))
 		if !ok {
-			return e.fail(expr, windows.Value{}, "the parts do not form a valid time of day")
+			return e.failAs(errkind.TimeOutOfRange, expr, windows.Value{}, "the parts do not form a valid time of day")
 		}
 		return windows.FloatOf(civil.Seconds(t))
 	}},
@@ -173,7 +174,7 @@ func (c *compiler) intervalByName(x *syntax.Call) (code, error) {
 		}
 	}
 	if f == nil {
-		return code{}, syntax.ErrorAt(x.Pos, expected, "%s is not supported for an interval", syntax.Clip(syntax.PrintExpr(x.Args[0])))
+		return code{}, syntax.ErrorOf(errkind.NotSupported, x.Pos, expected, "%s is not supported for an interval", syntax.Clip(syntax.PrintExpr(x.Args[0])))
 	}
 	operand, err := c.expr(x.Args[1])
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 var timeFunctions = []function{
@@ -48,11 +49,11 @@ func datetimeFromParts(e *Env, expr fmt.Stringer, a []windows.Value) windows.Val
 	limits := [7][2]int64{{1, 9999}, {1, 12}, {1, 31}, {0, 23}, {0, 59}, {0, 59}, {0, 999}}
 	for i, l := range limits {
 		if n[i] < l[0] || n[i] > l[1] {
-			return e.fail(expr, a[i], "the parts do not form a valid date and time")
+			return e.failAs(errkind.TimeOutOfRange, expr, a[i], "the parts do not form a valid date and time")
 		}
 	}
 	if n[2] > windows.DaysInMonth(n[0], n[1]) {
-		return e.fail(expr, a[2], "the parts do not form a valid date and time")
+		return e.failAs(errkind.TimeOutOfRange, expr, a[2], "the parts do not form a valid date and time")
 	}
 	t := windows.Tick(windows.DaysFromCivil(n[0], n[1], n[2]))*windows.Day +
 		windows.Tick(n[3])*windows.Hour + windows.Tick(n[4])*windows.Minute +

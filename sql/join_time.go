@@ -6,6 +6,7 @@ import (
 
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // DATEDIFF(unit, a, b) with the names of two sources is the time that has elapsed from the row of
@@ -202,7 +203,7 @@ func (s *joinScope) checkRange(source *joinSource, j *syntax.Join, lo, hi window
 	}
 	switch {
 	case j.Kind == "CROSS":
-		return syntax.ErrorAt(j.Pos, "", "CROSS JOIN of two streams is not supported; write JOIN … ON %s%s", example, declare)
+		return syntax.ErrorOf(errkind.NotSupported, j.Pos, "", "CROSS JOIN of two streams is not supported; write JOIN … ON %s%s", example, declare)
 	case len(source.bounds) == 0 && hasDateDiff(j.On):
 		return syntax.ErrorAt(j.Pos, "", "the JOIN has no time bound, because DATEDIFF bounds a join only if it has the names of the two sources, is compared with constants, and is connected to the rest of ON by AND; write AND %s", example)
 	case len(source.bounds) == 0:

@@ -6,6 +6,7 @@ import (
 
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // Limits of what one record can make a query do.
@@ -116,7 +117,8 @@ func (e *Env) mayGoOn() bool {
 		return true
 	}
 	if len(e.Errors) == 0 {
-		e.refuse("the query", "processing the record exceeds the work limit; send shorter strings and arrays, or simplify the patterns and APPLY clauses of the query")
+		e.refuseAs(errkind.LimitExceeded, "the query",
+			"processing the record exceeds the work limit; send shorter strings and arrays, or simplify the patterns and APPLY clauses of the query")
 	}
 	return false
 }
@@ -154,7 +156,8 @@ func (e *Env) copies(v *windows.Value) bool {
 		return false
 	}
 	if size > maxValue && e.Bounded() {
-		e.refuse("the query", "a value is larger than the limit of "+mebibytes(maxValue)+", or is nested more than "+decimal(maxNestedIn)+" levels deep")
+		e.refuseAs(errkind.LimitExceeded, "the query",
+			"a value is larger than the limit of "+mebibytes(maxValue)+", or is nested more than "+decimal(maxNestedIn)+" levels deep")
 		return false
 	}
 	return true
@@ -165,7 +168,7 @@ func (e *Env) tooLong(x fmt.Stringer) windows.Value {
 	if e.Legacy {
 		return e.overflow()
 	}
-	return e.fail(x, windows.Value{}, "the resulting string would be longer than the limit of "+mebibytes(maxString))
+	return e.failAs(errkind.LimitExceeded, x, windows.Value{}, "the resulting string would be longer than the limit of "+mebibytes(maxString))
 }
 
 // SizeOf returns about how many bytes a value takes when it is written. It stops counting beyond

@@ -5,6 +5,7 @@ import (
 
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // joinsStreams reports whether a query joins two streams. It also refuses the kinds of JOIN that
@@ -13,9 +14,10 @@ func (u *compilation) joinsStreams(q *syntax.Select) (streams bool) {
 	for _, j := range q.Joins {
 		switch j.Kind {
 		case "RIGHT":
-			u.faults.add(syntax.ErrorAt(j.Pos, "", "RIGHT JOIN is not supported; exchange the two sources and write LEFT JOIN"))
+			u.faults.add(syntax.ErrorOf(errkind.NotSupported, j.Pos, "", "RIGHT JOIN is not supported; exchange the two sources and write LEFT JOIN"))
 		case "FULL":
-			u.faults.add(syntax.ErrorAt(j.Pos, "", "FULL JOIN is not supported; write a LEFT JOIN, and add the unmatched rows of the other source with UNION and a second LEFT JOIN in the opposite direction"))
+			u.faults.add(syntax.ErrorOf(errkind.NotSupported, j.Pos, "",
+				"FULL JOIN is not supported; write a LEFT JOIN, and add the unmatched rows of the other source with UNION and a second LEFT JOIN in the opposite direction"))
 		}
 		streams = streams || !u.isReference(j)
 	}

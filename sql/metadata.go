@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // sourceRecord returns what GetRecordPropertyValue(source, name) means, where the name of the
@@ -37,7 +38,8 @@ func (c *compiler) metadata(x *syntax.Call) (code, error) {
 		return code{}, syntax.ErrorAt(x.Args[1].Position(), allowed, "the property name of GetMetadataPropertyValue is not a string literal")
 	}
 	if c.windowed {
-		return code{}, syntax.ErrorAt(x.Pos, "", "GetMetadataPropertyValue is neither in GROUP BY nor inside an aggregate; add the same call to GROUP BY")
+		return code{}, syntax.ErrorOf(errkind.Grouping, x.Pos, "",
+			"GetMetadataPropertyValue is neither in GROUP BY nor inside an aggregate; add the same call to GROUP BY")
 	}
 	if c.q.Input != nil {
 		return code{}, syntax.ErrorAt(x.Pos, "", "the result rows of a window have no metadata; call GetMetadataPropertyValue in the step that reads the source")

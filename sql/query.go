@@ -212,6 +212,13 @@ func (q *Query) Accept(env *Env) bool {
 	return q.Where == nil || q.Where.cond(env) == isTrue
 }
 
+// Two reasons for which [Query.EventTime] fails. Their dead letters have the same code, so a reader of dead
+// letters tells them apart by these constants.
+const (
+	ReasonNullTime   = "the value of TIMESTAMP BY is NULL or missing"
+	ReasonNoDatetime = "the value of TIMESTAMP BY is not a datetime"
+)
+
 // EventTime evaluates TIMESTAMP BY. False means that the record has no usable
 // time and must not be processed (semantics 1.4); why is in env.Errors. The
 // query must have Timestamp set.
@@ -226,10 +233,11 @@ func (q *Query) EventTime(env *Env) (windows.Tick, bool) {
 			return t, true
 		}
 	}
-	reason := "the value of TIMESTAMP BY is not a datetime"
+
+	reason := ReasonNoDatetime
 	switch {
 	case v.IsNull():
-		reason = "the value of TIMESTAMP BY is NULL or missing"
+		reason = ReasonNullTime
 	case isNumber(&v):
 		reason = epochReason(q.Timestamp, &v)
 	case v.Kind() == windows.String:
@@ -238,7 +246,7 @@ func (q *Query) EventTime(env *Env) (windows.Tick, bool) {
 		}
 	}
 	if len(env.Errors) < MaxRowErrors {
-		env.Errors = append(env.Errors, RowError{q.Timestamp.text, v, reason})
+		env.Errors = append(env.Errors, RowError{Expr: q.Timestamp.text, Value: v, Reason: reason})
 	}
 	return 0, false
 }

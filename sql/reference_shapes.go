@@ -80,7 +80,10 @@ func (a *apply) shapeFaults(at int, table func(name string) *Table) (faults []Sh
 // unreadableShapes finds the rows for which an expression is neither NULL nor a shape.
 func (t *Table) unreadableShapes(at int, x *Expr, forms shapeForms) (u unreadable) {
 	t.eachRow(at, func(env *Env, row int) { // the first row comes last
-		_, reason := env.readShape(x.Eval(env), forms)
+		var reason string
+		if _, err := env.readShape(x.Eval(env), forms); err != nil {
+			reason = err.Error()
+		}
 		if len(env.Errors) > 0 {
 			reason = env.Errors[0].Reason
 		}

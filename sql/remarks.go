@@ -11,7 +11,8 @@ import (
 
 // Failure describes the first of the errors in e, which must have an error.
 func (e *Env) Failure(kind remark.Kind) remark.Event {
-	return remark.Event{Kind: kind, Text: e.Errors[0].Error(), Value: e.Errors[0].Value}
+	first := &e.Errors[0]
+	return remark.Event{Kind: kind, Cause: first.Kind, Text: first.Error(), Value: first.Value}
 }
 
 // RefusedValue describes the first of some aggregates, given as a bit set, that could not take its argument.

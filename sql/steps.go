@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/sql/syntax"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // steps puts the named steps of a script (WITH) into the queries that read them, so that no
@@ -217,7 +218,8 @@ func (u *compilation) expand(q *syntax.Select) ([]*syntax.Select, error) {
 		return []*syntax.Select{q}, nil
 	}
 	if t := q.From.Timestamp; t != nil && !st.table && slices.ContainsFunc(st.queries, needsTime) {
-		return nil, syntax.ErrorAt(t.Position(), "", "TIMESTAMP BY cannot be applied to the step %s; move TIMESTAMP BY into the step, after its source", syntax.Clip(st.name))
+		return nil, syntax.ErrorOf(errkind.WrongOperand, t.Position(), "",
+			"TIMESTAMP BY cannot be applied to the step %s; move TIMESTAMP BY into the step, after its source", syntax.Clip(st.name))
 	}
 	outer, err := u.resolve(q)
 	if err != nil {

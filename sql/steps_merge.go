@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/sql/syntax"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // merge puts a step into the query that reads it; both are resolved.
@@ -173,7 +174,8 @@ func selectedColumn(s *syntax.Select, x *syntax.ColumnRef, st *step) (syntax.Exp
 	if st.table {
 		what = "table"
 	}
-	return nil, syntax.ErrorAt(x.Pos, "one of "+syntax.Clip(st.columns()), "the %s %s has no column %s", what, syntax.Clip(st.name), syntax.Clip(name))
+	return nil, syntax.ErrorOf(errkind.UnknownColumn, x.Pos, "one of "+syntax.Clip(st.columns()),
+		"the %s %s has no column %s", what, syntax.Clip(st.name), syntax.Clip(name))
 }
 
 // starMember is the column x among those that a star gives.

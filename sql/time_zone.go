@@ -7,6 +7,7 @@ import (
 	"github.com/gemello/gemello/sql/civil"
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 	"github.com/gemello/gemello/windows/timezone"
 )
 
@@ -116,7 +117,7 @@ func unknownZone(x syntax.Expr, name string) error {
 	if near := spelling.Nearest(name, timezone.Names()); near != "" {
 		expected = syntax.QuoteString(near)
 	}
-	return syntax.ErrorAt(x.Position(), expected, "%s is not a time zone", syntax.Clip(syntax.PrintExpr(x)))
+	return syntax.ErrorOf(errkind.InvalidArgument, x.Position(), expected, "%s is not a time zone", syntax.Clip(syntax.PrintExpr(x)))
 }
 
 // compileZone looks up a constant name now, so that a misspelled name rejects the query.
@@ -134,7 +135,7 @@ func compileZone(x *syntax.Call, arg syntax.Expr, name code) (zoneCode, error) {
 		v := name.eval(e)
 		zone, ok := timezone.Find(v.Str())
 		if !ok && !v.IsNull() {
-			e.fail(x, v, "the value is not a time zone; expected "+zoneExamples)
+			e.failAs(errkind.InvalidArgument, x, v, "the value is not a time zone; expected "+zoneExamples)
 		}
 		return zone, ok
 	}, nil

@@ -43,18 +43,33 @@ func (c *compiler) twinField(x *syntax.ColumnRef, path []string) (field, error) 
 // hintAtTwin warns about a payload field that is named like a part of the twin, because device
 // queries write twin paths without $twin.
 func (c *compiler) hintAtTwin(x *syntax.ColumnRef, f field) {
-	if !c.devices || c.bound || len(f.path) < 2 || syntax.EqualNames(x.Path[0], "payload") || len(x.Path) > 1 && syntax.EqualNames(x.Path[1], "payload") {
+	if !c.devices || c.bound || len(f.path) < 2 {
 		return
 	}
-	first, second := strings.ToLower(f.path[0]), strings.ToLower(f.path[1])
-	if first == "tags" || first == "properties" && (second == "desired" || second == "reported") {
-		text := syntax.PathText(f.path)
-		if !slices.ContainsFunc(f.path, func(name string) bool { return syntax.NameLength(name) < len(name) }) {
-			text = strings.Join(f.path, ".") // after a dot, a keyword needs no brackets
-		}
-		text = syntax.ClipTo(text, 80)
-		c.warn(x.Pos, text+" reads the message's payload, not the device twin; write $twin."+text+" for the twin, or payload."+text+" if you mean the payload")
+
+	// The word payload, perhaps after an alias, shows that the author means the payload.
+	if syntax.EqualNames(x.Path[0], "payload") || (len(x.Path) > 1 && syntax.EqualNames(x.Path[1], "payload")) {
+		return
 	}
+
+	first, second := strings.ToLower(f.path[0]), strings.ToLower(f.path[1])
+	isTag := first == "tags"
+	isProperty := first == "properties" && (second == "desired" || second == "reported")
+	if !isTag && !isProperty {
+		return
+	}
+
+	text := syntax.PathText(f.path)
+	if !slices.ContainsFunc(f.path, func(name string) bool { return syntax.NameLength(name) < len(name) }) {
+		text = strings.Join(f.path, ".") // after a dot, a keyword needs no brackets
+	}
+	text = syntax.ClipTo(text, 80)
+
+	c.addWarning(syntax.Warning{
+		Pos:             x.Pos,
+		Msg:             text + " reads the message's payload, not the device twin; write $twin." + text + " for the twin, or payload." + text + " if you mean the payload",
+		SuggestsTwinTag: isTag,
+	})
 }
 
 // ReadsTwin reports whether the query itself has a $twin column.

@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/partition/trial"
 	"github.com/gemello/gemello/internal/plural"
+	"github.com/gemello/gemello/sql"
 )
 
 // origin says where the records of a source are written.
@@ -100,12 +101,12 @@ func (o *Outcome) checkRead(update bool) error {
 
 // lacksTime reports whether TIMESTAMP BY gave NULL without any other error.
 func lacksTime(r *trial.Refusal) bool {
-	return !strings.Contains(r.Detail, "\n") && strings.HasSuffix(r.Detail, "the value of TIMESTAMP BY is NULL or missing")
+	return !strings.Contains(r.Detail, "\n") && strings.HasSuffix(r.Detail, sql.ReasonNullTime)
 }
 
 func (o *Outcome) unread(r *trial.Refusal) error {
 	n, cause := o.Refused(), shown([]byte(r.Detail))
-	if strings.HasSuffix(cause, "TIMESTAMP BY is not a datetime") {
+	if strings.HasSuffix(cause, sql.ReasonNoDatetime) {
 		cause += "; write times in ISO 8601 format, such as 2024-03-04T10:00:01Z"
 	}
 	return errors.Join(

@@ -114,7 +114,7 @@ func (s *Stage) collect(c *sql.AnalyticCall, q *queue) windows.Value {
 	size := 0
 	for e := range s.all(q) {
 		if len(list) == windows.MaxListed || size > maxListBytes {
-			s.fail(c, windows.ErrLongList.Error())
+			s.fail(c, windows.ErrLongList)
 			break
 		}
 		size += len(e.payload)

@@ -3,6 +3,7 @@ package analytic
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"slices"
 
 	"github.com/gemello/gemello/sql"
@@ -65,7 +66,7 @@ func (s *Stage) makeRanked(c *sql.AnalyticCall) bool {
 	v, key := s.row.Values[c.Value], s.sortKey[:0]
 	if c.Kind == sql.AnalyticExtreme {
 		if v.Kind() == windows.Record || v.Kind() == windows.Array {
-			s.fail(c, "a record or an array has no order; pass one of its members instead")
+			s.fail(c, errors.New("a record or an array has no order; pass one of its members instead"))
 			return false
 		}
 		desc := c.Aggregate.Kind == windows.Max
@@ -140,7 +141,7 @@ func (s *Stage) collectTop(c *sql.AnalyticCall, t *track) windows.Value {
 	size := 0
 	for i, r := range candidates[:min(len(candidates), len(t.queues))] {
 		if size > maxListBytes {
-			s.fail(c, windows.ErrLongList.Error())
+			s.fail(c, windows.ErrLongList)
 			break
 		}
 		size += len(r.value)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 	"github.com/gemello/gemello/windows/stage"
 	"github.com/gemello/gemello/windows/stage/stagetest"
 )
@@ -89,7 +90,7 @@ func (o output) Row(row *stage.Row) error {
 
 func (o output) Result(*windows.Result) error { return fmt.Errorf("the stage has emitted a window") }
 
-func (o output) Fail(_ *stage.Row, text string) { o.letters = append(o.letters, text) }
+func (o output) Fail(_ *stage.Row, _ errkind.Kind, text string) { o.letters = append(o.letters, text) }
 
 // show writes values with their types, and floats with all of their digits.
 func show(values ...windows.Value) string {

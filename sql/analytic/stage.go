@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 	"github.com/gemello/gemello/windows/remark"
 	"github.com/gemello/gemello/windows/rowstore"
 	"github.com/gemello/gemello/windows/stage"
@@ -44,7 +45,8 @@ type Stage struct {
 	key, keyHash []byte
 	results      []windows.Value
 	failures     []string
-	held         []byte // the copies that hold has made
+	cause        errkind.Kind // of the first failure that has a kind
+	held         []byte       // the copies that hold has made
 
 	// Buffers that the rows share.
 	payload, name, sortKey []byte
@@ -103,7 +105,10 @@ func (s *Stage) Advance(watermark windows.Tick) error {
 func (s *Stage) take(row *stage.Row) error {
 	s.row, s.key, s.keyHash = row, row.Key, nil
 	s.held, s.payload, s.sortKey = reusable(s.held), reusable(s.payload), reusable(s.sortKey)
-	s.results, s.failures = s.results[:0], s.failures[:0]
+	s.results = s.results[:0]
+	s.failures = s.failures[:0]
+	s.cause = errkind.Other
+
 	e, _ := s.histories.Open(row.Key)
 	if e.Value == nil {
 		e.Value = s.newHistory()
@@ -124,7 +129,7 @@ func (s *Stage) take(row *stage.Row) error {
 		return err
 	}
 	if len(s.failures) > 0 {
-		s.out.Fail(row, strings.Join(s.failures, "; "))
+		s.out.Fail(row, s.cause, strings.Join(s.failures, "; "))
 	}
 	row.Values = append(row.Values, s.results...)
 	return s.out.Row(row)
@@ -176,8 +181,9 @@ func (s *Stage) decode(payload []byte) windows.Value {
 
 // fail notes a problem of one call with the current row. The row is still emitted, and all of its
 // problems make one dead letter.
-func (s *Stage) fail(c *sql.AnalyticCall, reason string) {
-	s.failures = append(s.failures, c.Text+": "+reason)
+func (s *Stage) fail(c *sql.AnalyticCall, err error) {
+	s.failures = append(s.failures, c.Text+": "+err.Error())
+	s.cause = cmp.Or(s.cause, errkind.Of(err))
 }
 
 func (s *Stage) damaged(what string) {

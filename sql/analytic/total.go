@@ -1,6 +1,7 @@
 package analytic
 
 import (
+	"errors"
 	"math"
 
 	"github.com/gemello/gemello/sql"
@@ -38,7 +39,7 @@ func (s *Stage) total(c *sql.AnalyticCall, t *track) windows.Value {
 	}
 	v, err := t.totals.result(&c.Aggregate, q.len, &s.scratch)
 	if err != nil {
-		s.fail(c, err.Error())
+		s.fail(c, err)
 	}
 	return v
 }
@@ -56,7 +57,7 @@ func (s *Stage) number(c *sql.AnalyticCall) (windows.Value, bool) {
 	if v.Kind() == windows.Bigint || v.Kind() == windows.Float && v.Float()-v.Float() == 0 {
 		return v, true
 	}
-	s.fail(c, "the argument is not a number; to skip such values, write TRY_CAST(… AS float)")
+	s.fail(c, errors.New("the argument is not a number; to skip such values, write TRY_CAST(… AS float)"))
 	return v, false
 }
 

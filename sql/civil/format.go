@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // Format is a pattern of PostgreSQL's to_char, such as YYYY-MM-DD HH24:MI.
@@ -81,7 +82,8 @@ func ParseFormat(pattern string) (f Format, err error) {
 		case i < 0:
 			p.text, pattern = pattern[:1], pattern[1:]
 		case placeholders[i].width == 0:
-			return nil, fmt.Errorf("the pattern has %s, which is not supported; use YYYY, MM, DD, HH24, MI, SS, Mon or Dy, and put other letters in double quotes", placeholders[i].name)
+			return nil, errkind.Errorf(errkind.NotSupported,
+				"the pattern has %s, which is not supported; use YYYY, MM, DD, HH24, MI, SS, Mon or Dy, and put other letters in double quotes", placeholders[i].name)
 		default:
 			p.placeholder = &placeholders[i]
 			p.text, pattern = pattern[:len(p.name)], pattern[len(p.name):]

@@ -1,12 +1,12 @@
 package geo
 
 import (
-	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 var (
@@ -29,7 +29,7 @@ func FromExtendedWKT(text string) (*Shape, error) {
 	text = strings.ToUpper(strings.Join(strings.Fields(text), " "))
 	if m := sridPrefix.FindStringSubmatch(text); m != nil {
 		if !slices.Contains(degreeSystems, m[1]) {
-			return nil, fmt.Errorf("the SRID %s is not supported; export the shape in longitudes and latitudes, with the SRID 4326", m[1])
+			return nil, errkind.Errorf(errkind.NotSupported, "the SRID %s is not supported; export the shape in longitudes and latitudes, with the SRID 4326", m[1])
 		}
 		text = text[len(m[0]):]
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 	"github.com/gemello/gemello/windows/stage"
 )
 
@@ -142,7 +143,7 @@ func (m *meter) finish() {
 	s, u := m.stage, m.before
 	if m.cut && !u.hot {
 		s.alone(m.side, m.row, m.now)
-		s.out.Fail(&s.joined, m.report())
+		s.out.Fail(&s.joined, errkind.Other, m.report())
 	}
 	u.rows += max(m.spent.rows, 0)
 	u.comparisons += max(m.spent.comparisons, 0)

@@ -100,7 +100,8 @@ func (s *Stage) holds(m *meter, report bool) bool {
 	m.spent.comparisons += int64(work / workPerComparison)
 	if len(s.env.Errors) > 0 && report && !m.failed {
 		m.failed = true
-		s.out.Fail(j, "the condition of the JOIN failed, so these two rows do not match: "+s.env.Errors[0].Error())
+		first := &s.env.Errors[0]
+		s.out.Fail(j, first.Kind, "the condition of the JOIN failed, so these two rows do not match: "+first.Error())
 	}
 	return matches
 }

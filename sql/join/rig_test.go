@@ -9,6 +9,7 @@ import (
 
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 	"github.com/gemello/gemello/windows/stage"
 )
 
@@ -153,4 +154,4 @@ func (r *rig) Row(row *stage.Row) error {
 
 func (r *rig) Result(*windows.Result) error { panic("a join has no groups") }
 
-func (r *rig) Fail(_ *stage.Row, text string) { r.letters = append(r.letters, text) }
+func (r *rig) Fail(_ *stage.Row, _ errkind.Kind, text string) { r.letters = append(r.letters, text) }

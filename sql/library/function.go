@@ -2,7 +2,6 @@ package library
 
 import (
 	"cmp"
-	"errors"
 	"maps"
 	"regexp"
 	"slices"
@@ -11,6 +10,7 @@ import (
 	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // Function is a scalar function.
@@ -67,7 +67,7 @@ const (
 // maxText stops the functions whose results can be many times as long as their arguments.
 const maxText = 1 << 20
 
-var errTooLong = errors.New("the resulting string would be longer than the limit of 1 MiB")
+var errTooLong = errkind.Errorf(errkind.LimitExceeded, "the resulting string would be longer than the limit of 1 MiB")
 
 // arrayOf returns the array that has a value for each item of a list.
 func arrayOf[T any](list []T, f func(T) value) value {

@@ -1,13 +1,13 @@
 package library
 
 import (
-	"errors"
 	"math/big"
 	"regexp"
 	"strconv"
 	"strings"
 
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // NumberText is to_char of a number. Its third argument says that the number is a double precision and no numeric.
@@ -23,7 +23,7 @@ func formatNumber(a []value) (value, error) {
 	parts := numberPattern.FindStringSubmatch(a[1].Str())
 	n, isNumber := new(big.Rat).SetString(textOf(&a[0]))
 	if parts == nil || !isNumber {
-		return value{}, errors.New("this pattern is not supported for a number; use FM, 9, 0, commas and a point, as in 'FM9,990.00'")
+		return value{}, errkind.Errorf(errkind.NotSupported, "this pattern is not supported for a number; use FM, 9, 0, commas and a point, as in 'FM9,990.00'")
 	}
 	compact, before, after := parts[1] != "", strings.ReplaceAll(parts[2], "G", ","), parts[3]
 	text := n.FloatString(len(after))

@@ -2,13 +2,13 @@ package library
 
 import (
 	"errors"
-	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // FirstMatch is substring(text FROM pattern).
@@ -33,7 +33,7 @@ var (
 // matches that begin at one place, unless a quantifier asks for less.
 func Pattern(pattern, flags string) (source string, longest bool, err error) {
 	if strings.Trim(flags, "cgi") != "" {
-		return "", false, fmt.Errorf("the flags %.20q are not supported; use i to ignore case, and g to replace all matches", flags)
+		return "", false, errkind.Errorf(errkind.NotSupported, "the flags %.20q are not supported; use i to ignore case, and g to replace all matches", flags)
 	}
 	mode := "(?-i)"
 	if strings.HasSuffix(strings.TrimRight(flags, "g"), "i") {

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 	"github.com/gemello/gemello/windows/remark"
 	"github.com/gemello/gemello/windows/stage"
 )
@@ -48,7 +49,9 @@ func (l *leaf) reject(e remark.Event) {
 		return
 	}
 	value := appendField(appendField(l.copyValue, nil), l.w.envelope.Key)
-	l.copyValue = append(appendField(value, []byte(e.Kind)), e.Text...)
+	value = appendField(value, []byte(e.Kind))
+	value = append(value, byte(e.Cause))
+	l.copyValue = append(value, e.Text...)
 }
 
 // dropDuplicates replaces the copy entries of the input by the entries of the first copies.
@@ -71,8 +74,8 @@ func (g *graph) dropDuplicates() error {
 		}
 		if key, value = cutField(value); len(key) == 0 {
 			sender, rest := cutField(value)
-			kind, text := cutField(rest)
-			g.reject(remark.Event{Kind: remark.Kind(kind), Text: string(text), Arrival: arrival}, string(sender))
+			kind, rest := cutField(rest)
+			g.reject(remark.Event{Kind: remark.Kind(kind), Cause: errkind.Kind(rest[0]), Text: string(rest[1:]), Arrival: arrival}, string(sender))
 			return nil
 		}
 		if g.run.q.lookback[leaf] > 0 && arrival >= tickOf(g.run.o.From) {

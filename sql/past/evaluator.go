@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/sql/execution"
 	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 	"github.com/gemello/gemello/windows/rowstore"
 )
 
@@ -73,7 +74,9 @@ func (e *evaluator) render(q *sql.Query, env *sql.Env) bool {
 	}
 	if e.text = e.appendRow(e.text[:0], q, env); len(e.key)+len(e.text) > maxRow {
 		env.Errors = append(env.Errors, sql.RowError{
-			Expr: "SELECT", Reason: fmt.Sprintf("the row is larger than the limit of %s; select fewer or shorter columns", sizeText(maxRow)),
+			Kind:   errkind.LimitExceeded,
+			Expr:   "SELECT",
+			Reason: fmt.Sprintf("the row is larger than the limit of %s; select fewer or shorter columns", sizeText(maxRow)),
 		})
 	}
 	return len(env.Errors) == 0

@@ -7,6 +7,7 @@ import (
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/execution"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 	"github.com/gemello/gemello/windows/hopping"
 	"github.com/gemello/gemello/windows/keyed"
 	"github.com/gemello/gemello/windows/remark"
@@ -46,7 +47,7 @@ func (n *node) open() (err error) {
 	n.stage, err = hopping.New(hopping.Options{
 		Windows: windows.Options{Window: *q.Window, Aggregates: q.Aggregates, Finite: n.g.run.o.replay == nil},
 		Storage: storage, Emit: n.Result, Depends: new(int64),
-		Refuse: func(row *stage.Row, aggregates uint64) { n.Fail(row, q.RefusedText(aggregates)) },
+		Refuse: func(row *stage.Row, aggregates uint64) { n.Fail(row, errkind.Other, q.RefusedText(aggregates)) },
 	})
 	return err
 }
@@ -143,7 +144,8 @@ func (n *node) Result(res *windows.Result) error {
 	}
 	if len(res.Errors) > 0 { // the row has NULL or a shortened list, which may also be why HAVING drops it
 		a := res.Errors[0]
-		g.reject(remark.Event{Kind: remark.Failed, Text: fmt.Sprintf("%s: %v", q.AggregateText(a.Aggregate), a.Err)}, env.Sender())
+		text := fmt.Sprintf("%s: %v", q.AggregateText(a.Aggregate), a.Err)
+		g.reject(remark.Event{Kind: remark.Failed, Cause: errkind.Of(a.Err), Text: text}, env.Sender())
 		if !keep || q.Strict {
 			return nil
 		}
@@ -161,8 +163,8 @@ func (n *node) Row(row *stage.Row) error {
 }
 
 // Fail counts a row that the node's stage cannot process.
-func (n *node) Fail(row *stage.Row, text string) {
-	n.g.reject(remark.Event{Kind: remark.Failed, Text: text}, n.q.SenderOf(row.Key))
+func (n *node) Fail(row *stage.Row, cause errkind.Kind, text string) {
+	n.g.reject(remark.Event{Kind: remark.Failed, Cause: cause, Text: text}, n.q.SenderOf(row.Key))
 }
 
 // project evaluates SELECT for the row or group that env shows.

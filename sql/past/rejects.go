@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 	"github.com/gemello/gemello/windows/remark"
 )
 
@@ -52,15 +53,20 @@ func (r *rejects) failure(q *Query) error {
 	if !q.Outputs[0].Strict {
 		return nil
 	}
+
 	start := syntax.Pos{Line: 1, Column: 1}
 	for _, c := range r.remarks.Counts {
 		switch {
 		case c.Kind == remark.Failed || c.Kind == remark.NoTime || c.Kind == remark.NotANumber:
+			// A row or a value is missing from the result. The query fails, so no row has a shortened list.
 			_, reason, _ := strings.Cut(c.Example, ": ")
 			reason = strings.Replace(reason, windows.ErrLongList.Error(), "the list is longer than the limit of 10,000 values or 1 MiB; make the groups smaller", 1)
-			return syntax.ErrorAt(start, "", "cannot compute %s", sql.InPostgresWords(reason))
+			return sql.CannotCompute(start, c.Cause, sql.InPostgresWords(reason))
+
 		case c.Kind == sql.Unproven && !slices.Contains(r.remarks.Confirmed, c.Needs):
-			return syntax.ErrorAt(start, "", "%s, and no value that fits (%s); use another column, or treat this one as text", c.Needs, exampleOf(c))
+			// No value of the column had the needed type, so the query is at fault and not a device.
+			return syntax.ErrorOf(errkind.WrongOperand, start, "",
+				"%s, and no value that fits (%s); use another column, or treat this one as text", c.Needs, exampleOf(c))
 		}
 	}
 	return nil

@@ -2,11 +2,11 @@ package pattern
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
 
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 	"github.com/gemello/gemello/windows/remark"
 	"github.com/gemello/gemello/windows/rowstore"
 	"github.com/gemello/gemello/windows/stage"
@@ -65,7 +65,8 @@ type matcher struct {
 	verdicts  []verdict       // by variable, for the conditions that read no register
 	arguments []argument      // by register
 	used      usage
-	problem   string // the first failure of an expression
+	problem   string       // the first failure of an expression
+	cause     errkind.Kind // of problem
 
 	// Of the current attempt.
 	turn   uint64
@@ -226,12 +227,17 @@ func (m *matcher) firstAt(place int, deciding []byte) bool {
 func (m *matcher) holds(v *sql.MatchVariable) bool {
 	holds, work := v.Holds(m.env)
 	if m.used.work += work; len(m.env.Errors) > 0 {
-		m.fail("the condition of " + v.Name + " failed and counts as false: " + m.env.Errors[0].Error())
+		first := &m.env.Errors[0]
+		m.fail(first.Kind, "the condition of "+v.Name+" failed and counts as false: "+first.Error())
 	}
 	return holds
 }
 
 // fail notes a problem with the current row. Only the first problem becomes a dead letter.
-func (m *matcher) fail(text string) {
-	m.problem, m.env.Errors = cmp.Or(m.problem, text), m.env.Errors[:0]
+func (m *matcher) fail(cause errkind.Kind, text string) {
+	if m.problem == "" {
+		m.problem = text
+		m.cause = cause
+	}
+	m.env.Errors = m.env.Errors[:0]
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 	"github.com/gemello/gemello/windows/rowstore"
 )
 
@@ -68,7 +69,7 @@ func (m *matcher) updated(i int, field []byte, variable int) []byte {
 		m.field = appendSum(appendSum(m.field[:0], old, arg.value), count, windows.BigintOf(1))
 	}
 	if sum, _ := cutValue(m.field); math.IsInf(floatOf(sum), 0) {
-		m.fail(r.Text + " is NULL, because the sum is too large for a float; scale the values down")
+		m.fail(errkind.Other, r.Text+" is NULL, because the sum is too large for a float; scale the values down")
 	}
 	return m.field
 }
@@ -80,10 +81,14 @@ func (m *matcher) argument(i int) *argument {
 	if arg.known {
 		return arg
 	}
-	v, problem := r.Evaluate(m.env), ""
+
+	var problem string
+	var cause errkind.Kind
+	v := r.Evaluate(m.env)
 	switch {
 	case len(m.env.Errors) > 0:
 		problem = m.env.Errors[0].Error()
+		cause = m.env.Errors[0].Kind
 	case v.IsNull():
 	case r.Kind == sql.RegisterSum, r.Kind == sql.RegisterAvg:
 		if v.Kind() == windows.String {
@@ -100,10 +105,12 @@ func (m *matcher) argument(i int) *argument {
 		}
 	}
 	if problem != "" {
-		m.fail("the argument of " + r.Text + " counts as NULL: " + problem)
+		m.fail(cause, "the argument of "+r.Text+" counts as NULL: "+problem)
 		v = windows.Value{}
 	}
-	arg.known, arg.value = true, v
+
+	arg.known = true
+	arg.value = v
 	arg.encoded = rowstore.AppendValue(reuse(arg.encoded, len(arg.encoded)), &v)
 	return arg
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 	"github.com/gemello/gemello/windows/stage"
 	"github.com/gemello/gemello/windows/stage/stagetest"
 )
@@ -91,6 +92,6 @@ func (o output) Row(row *stage.Row) error {
 
 func (o output) Result(*windows.Result) error { return errors.New("the stage has emitted a window") }
 
-func (o output) Fail(row *stage.Row, text string) {
+func (o output) Fail(row *stage.Row, _ errkind.Kind, text string) {
 	o.letters = append(o.letters, fmt.Sprintf("%03d %s", int(row.Time/windows.Second), text))
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 	"github.com/gemello/gemello/windows/rowstore"
 	"github.com/gemello/gemello/windows/stage"
 )
@@ -51,7 +52,8 @@ const workPerUnit = 250
 // New returns a stage without state. The environment belongs to the operator's node.
 func New(plan *sql.Match, env *sql.Env, storage stage.Storage, out stage.Output) *Stage {
 	s := &Stage{
-		plan: plan, out: out, drop: out.Fail, work: storage.Work,
+		plan: plan, out: out, work: storage.Work,
+		drop:    func(row *stage.Row, text string) { out.Fail(row, errkind.Other, text) },
 		waiting: rowstore.NewReorder(storage.Part('r')), matcher: newMatcher(plan, env, storage.Remarks),
 	}
 	if d, ok := out.(Dropper); ok {
@@ -106,7 +108,7 @@ func (s *Stage) take(row *stage.Row) error {
 		fits = m.advance(&all[at])
 	}
 	if m.problem != "" {
-		s.out.Fail(row, m.problem)
+		s.out.Fail(row, m.cause, m.problem)
 	}
 	if !fits {
 		s.drop(row, s.droppedText(row, all[:at+1]))

@@ -2,7 +2,6 @@ package payload
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
@@ -18,7 +17,7 @@ func DropTagHints(format pipeline.Format, queries []*sql.Query) {
 	for _, q := range queries {
 		for _, node := range q.Nodes() {
 			node.Warnings = slices.DeleteFunc(slices.Clone(node.Warnings), func(w syntax.Warning) bool {
-				return strings.Contains(strings.ToLower(w.Msg), "write $twin.tags.")
+				return w.SuggestsTwinTag
 			})
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // Lookup has the rows of a subquery in an expression. It implements sql.SubqueryRows.
@@ -76,7 +77,8 @@ func NewLookup(plan *sql.Subquery, budget *Budget) *Lookup {
 func (l *Lookup) Add(row []windows.Value) (complete bool, err error) {
 	keys := l.plan.Keys
 	if l.plan.Kind == sql.SubqueryValue && keys == 0 && len(l.byKeys) > 0 {
-		return false, fmt.Errorf("%w: the subquery in line %d has more than one row, but stands where one value is needed; use an aggregate, ORDER BY with LIMIT 1, or IN",
+		return false, errkind.Errorf(errkind.SeveralRows,
+			"%w: the subquery in line %d has more than one row, but stands where one value is needed; use an aggregate, ORDER BY with LIMIT 1, or IN",
 			device.ErrArgument, l.plan.Pos.Line)
 	}
 	for i := range l.sieves {

@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 	"github.com/gemello/gemello/windows/remark"
 )
 
@@ -249,7 +250,7 @@ func (o *Over) value(c *overCall) (v windows.Value) {
 	case sql.OverAggregate:
 		v, err := c.total.result(c.lo, c.hi, func(i int) windows.Value { return o.argument(c, i) })
 		if err != nil {
-			o.host.Reject(remark.Event{Kind: remark.Failed, Text: fmt.Sprintf("%s: %v", c.Text, err)})
+			o.host.Reject(remark.Event{Kind: remark.Failed, Cause: errkind.Of(err), Text: fmt.Sprintf("%s: %v", c.Text, err)})
 		}
 		return v
 	}

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/gemello/gemello/internal/plural"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // Pos is a place in the text of a query. Line and Column count from 1; Column
@@ -22,6 +23,8 @@ type Error struct {
 	Msg          string
 	// Expected says what may stand there or what to do; it may be empty.
 	Expected string
+	// Kind classifies the error for callers, which must not read Msg.
+	Kind errkind.Kind
 }
 
 // Error formats as one line: "line L, column C: …; expected …".
@@ -36,18 +39,26 @@ func (e *Error) Error() string {
 type Warning struct {
 	Pos
 	Msg string
+	// SuggestsTwinTag marks the warning that tags.NAME reads the payload and not the twin.
+	SuggestsTwinTag bool
 }
 
 // String formats the warning as Error formats an error.
 func (w Warning) String() string { return ErrorAt(w.Pos, "", "%s", w.Msg).Error() }
 
+// ErrorAt returns an error of the kind [errkind.Other], which the PostgreSQL port reports as a syntax error.
 func ErrorAt(p Pos, expected, format string, args ...any) *Error {
-	return &Error{Line: p.Line, Column: p.Column, Msg: fmt.Sprintf(format, args...), Expected: expected}
+	return ErrorOf(errkind.Other, p, expected, format, args...)
+}
+
+// ErrorOf returns an error of a kind.
+func ErrorOf(kind errkind.Kind, p Pos, expected, format string, args ...any) *Error {
+	return &Error{Line: p.Line, Column: p.Column, Msg: fmt.Sprintf(format, args...), Expected: expected, Kind: kind}
 }
 
 // Unsupported refuses a construct of the dialect by its name, and says what to write instead.
 func Unsupported(p Pos, what, instead string) *Error {
-	return ErrorAt(p, "", "not supported yet: %s; %s", what, instead)
+	return ErrorOf(errkind.NotSupported, p, "", "not supported yet: %s; %s", what, instead)
 }
 
 func CheckArgs(x *Call, name string, least, most int) error {

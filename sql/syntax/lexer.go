@@ -205,7 +205,9 @@ func (l *Lexer) quoted(kind TokenKind, open int, quote byte, what string) Token 
 		n := strings.IndexByte(rest[i:], quote)
 		if n < 0 {
 			l.advance(len(rest))
-			return invalid(ErrorAt(t.Pos, "a closing "+string(quote), "the %s is not closed", what))
+			t = invalid(ErrorAt(t.Pos, "a closing "+string(quote), "the %s is not closed", what))
+			t.unclosed = quote
+			return t
 		}
 		b.WriteString(rest[i : i+n])
 		i += n + 1
@@ -277,7 +279,7 @@ func Tokenize(text string, o *Options) ([]Token, *Error) {
 		if t.Kind == TokenEnd {
 			return tokens, nil
 		}
-		if t.Kind == TokenInvalid && t.Err.Expected == "a closing '" {
+		if t.unclosed == '\'' {
 			tokens = cutAtUnclosed(tokens)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/gemello/gemello/sql/civil"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // Limits of a text, so that no text overflows a stack or holds a core up.
@@ -62,6 +63,8 @@ type parser struct {
 	o      *Options
 	// finite and postgres are those of the options.
 	finite, postgres bool
+	// loneExpr is set if the text is one expression and not a query.
+	loneExpr bool
 	// inMatch is set within MEASURES and DEFINE.
 	inMatch bool
 	// current has what is noted about the SELECT that is being read.
@@ -131,7 +134,9 @@ func ParseExpr(text string) (Expr, Notes, *Error) {
 	if t := &tokens[0]; len(tokens) == 2 && t.Kind == TokenQuoted && strings.ContainsAny(t.Text, "<=>") {
 		return nil, Notes{}, ErrorAt(t.Pos, "", "the double quotes make the whole expression the name of a field; remove them")
 	}
+
 	p := newParser(tokens, o)
+	p.loneExpr = true
 	x, err := p.expr()
 	p.report(err)
 	if len(p.errors) > 0 {
@@ -140,7 +145,6 @@ func ParseExpr(text string) (Expr, Notes, *Error) {
 		p.report(p.unexpected("an operator or the end of the expression"))
 	}
 	if len(p.errors) > 0 {
-		p.errors[0].Msg = strings.Replace(p.errors[0].Msg, "end of the query", "end of the expression", 1)
 		return nil, p.Notes, p.errors[0]
 	}
 	p.Warnings = powerWarnings(tokens)
@@ -245,15 +249,19 @@ func (p *parser) unexpected(expected string) error {
 	for i := max(p.at-1, 0); i <= p.at && i+1 < len(p.tokens); i++ {
 		a, b := &p.tokens[i], &p.tokens[i+1]
 		if instead, ok := foreign[a.Text+b.Text]; ok && a.Is(b.Text) {
-			return ErrorAt(a.Pos, instead, "the operator '%s' is not supported", a.Text+b.Text)
+			return ErrorOf(errkind.NotSupported, a.Pos, instead, "the operator '%s' is not supported", a.Text+b.Text)
 		}
 		if instead, ok := foreignWords[a.Upper()]; ok && p.finite {
-			return ErrorAt(a.Pos, instead, "%s is not supported", a.Upper())
+			return ErrorOf(errkind.NotSupported, a.Pos, instead, "%s is not supported", a.Upper())
 		}
 	}
 	switch {
 	case t.Kind == TokenInvalid:
 		return t.Err
+	case t.Kind == TokenEnd && p.loneExpr:
+		return ErrorAt(t.Pos, expected, "unexpected end of the expression")
+	case t.Kind == TokenEnd:
+		return ErrorAt(t.Pos, expected, "unexpected end of the query")
 	case t.Kind == TokenBracket && strings.Trim(t.Text, "0123456789") == "":
 		expected = "GetArrayElement(array, " + Clip(t.Text) + ") to read an element of an array"
 	}

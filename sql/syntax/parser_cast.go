@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // CastTypes are the names of types in a cast, from several dialects.
@@ -81,7 +82,7 @@ func (p *parser) castType() (to castTarget, err error) {
 		return castTarget{Type: to.Array(), kind: windows.Array}, err
 	}
 	if to.Type == TypeTime && !p.finite {
-		return to, ErrorAt(t.Pos, "EXTRACT(hour FROM …)", "the type time is not supported in a pipeline")
+		return to, ErrorOf(errkind.NotSupported, t.Pos, "EXTRACT(hour FROM …)", "the type time is not supported in a pipeline")
 	}
 	return to, err
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 func (p *parser) exprs() ([]Expr, error) {
@@ -251,7 +252,7 @@ func (p *parser) numeral(pos Pos, sign string) (Expr, error) {
 	}
 	f, err := strconv.ParseFloat(sign+t.Text, 64)
 	if err != nil || math.IsInf(f, 0) {
-		return nil, ErrorAt(pos, "a number from -1.8e308 to 1.8e308", "the number %s is out of range", Clip(t.Text))
+		return nil, ErrorOf(errkind.NumberOutOfRange, pos, "a number from -1.8e308 to 1.8e308", "the number %s is out of range", Clip(t.Text))
 	}
 	return &Literal{pos, windows.FloatOf(f)}, nil
 }

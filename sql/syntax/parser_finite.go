@@ -9,6 +9,7 @@ import (
 
 	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // OrPast ends the errors about what only a finite query can have.
@@ -22,7 +23,7 @@ func (p *parser) distinct(q *Select) error {
 	case !p.is("DISTINCT"):
 	case next.Upper() == "ON":
 		if !p.finite {
-			return ErrorAt(p.peek().Pos, "", "DISTINCT ON is not supported in a pipeline; use TopOne with GROUP BY and a window, "+OrPast)
+			return ErrorOf(errkind.NotSupported, p.peek().Pos, "", "DISTINCT ON is not supported in a pipeline; use TopOne with GROUP BY and a window, "+OrPast)
 		}
 		p.at += 2
 		err := p.needSymbol("(")
@@ -34,7 +35,7 @@ func (p *parser) distinct(q *Select) error {
 		}
 		return p.needSymbol(")")
 	case !p.finite && (isName(next) || next.Is("*")):
-		return ErrorAt(p.peek().Pos, "", "SELECT DISTINCT is not supported in a pipeline; use GROUP BY with a window, "+OrPast)
+		return ErrorOf(errkind.NotSupported, p.peek().Pos, "", "SELECT DISTINCT is not supported in a pipeline; use GROUP BY with a window, "+OrPast)
 	case p.postgres, p.finite && (isName(next) || next.Is("*") || next.Is("(") || next.Kind == TokenString || next.Kind == TokenNumber || next.Upper() == "CASE"):
 		p.at++
 		q.Distinct = true
@@ -67,10 +68,10 @@ func (p *parser) ordering(q *Select) error {
 	switch o.Pos = p.peek().Pos; {
 	case p.finite:
 	case p.is("ORDER"):
-		return ErrorAt(o.Pos, "",
+		return ErrorOf(errkind.NotSupported, o.Pos, "",
 			"ORDER BY is not supported in a pipeline, because a stream has no end to sort; rank the records of a window with CollectTop(n) OVER (ORDER BY …), "+OrPast)
 	case p.isLimit():
-		return ErrorAt(o.Pos, "", "LIMIT is not supported in a pipeline, because a stream has no end; remove LIMIT, "+OrPast)
+		return ErrorOf(errkind.NotSupported, o.Pos, "", "LIMIT is not supported in a pipeline, because a stream has no end; remove LIMIT, "+OrPast)
 	}
 	if p.word("ORDER") {
 		if err := p.need("BY"); err != nil {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // resolveGroups replaces each position and alias in the GROUP BY of a finite query with that item of
@@ -53,7 +54,7 @@ func (s *Select) groupPosition(l *Literal) (Expr, error) {
 	case slices.ContainsFunc(s.Items, func(i SelectItem) bool { return i.Star }):
 		return nil, ErrorAt(l.Pos, "a column name", "GROUP BY cannot count columns in a query with *")
 	case n < 1 || n > int64(len(s.Items)):
-		return nil, ErrorAt(l.Pos, "a position from 1 to "+strconv.Itoa(len(s.Items)), "the query has no column %d to group by", n)
+		return nil, ErrorOf(errkind.UnknownColumn, l.Pos, "a position from 1 to "+strconv.Itoa(len(s.Items)), "the query has no column %d to group by", n)
 	case ContainsExpr(s.Items[n-1].Expr, IsAggregateCall):
 		return nil, ErrorAt(l.Pos, "", "column %d is an aggregate, so the query cannot group by it; remove it from GROUP BY", n)
 	default:

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // This file has the syntax of the calls that only the binder knows: see package library.
@@ -98,7 +99,8 @@ func (p *parser) like(x Expr, test func(pattern Expr) Expr) (Expr, error) {
 		array = c.Args[0]
 	}
 	if c, _ := array.(*Call); !p.postgres || (LiteralOf(array) == nil && (c == nil || c.Name != ArrayOfValues)) {
-		return nil, ErrorAt(at, "ARRAY[…] or a parameter in PostgreSQL's dialect, or several conditions with OR", "LIKE with ANY or ALL is not supported for these patterns")
+		return nil, ErrorOf(errkind.NotSupported, at, "ARRAY[…] or a parameter in PostgreSQL's dialect, or several conditions with OR",
+			"LIKE with ANY or ALL is not supported for these patterns")
 	}
 	patterns, err := p.writtenElements(array)
 	if len(patterns) == 0 { // NULL and the empty array give the same result for all operators

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // MatchClause is MATCH_RECOGNIZE before it is lowered. The parser turns "source MATCH_RECOGNIZE (…)" into
@@ -115,7 +117,7 @@ func (p *parser) matchPart(m *MatchClause) (err error) {
 			return p.unexpected("PER MATCH")
 		}
 	case p.words("ALL", "ROWS"):
-		return ErrorAt(at, "", "ALL ROWS PER MATCH is not supported; remove it, and summarize the rows of a match in MEASURES")
+		return ErrorOf(errkind.NotSupported, at, "", "ALL ROWS PER MATCH is not supported; remove it, and summarize the rows of a match in MEASURES")
 	case p.words("ORDER", "BY"):
 		return ErrorAt(at, "", "MATCH_RECOGNIZE takes rows in the order of their times; remove ORDER BY, and write TIMESTAMP BY after the source")
 	default:
@@ -203,7 +205,7 @@ func (p *parser) patternTerm() (n *PatternNode, err error) {
 	}
 	switch {
 	case t.Upper() == "PERMUTE" && p.ahead(1).Is("("):
-		return nil, ErrorAt(t.Pos, "", "PERMUTE is not supported; list the orders, as in (A B | B A)")
+		return nil, ErrorOf(errkind.NotSupported, t.Pos, "", "PERMUTE is not supported; list the orders, as in (A B | B A)")
 	case t.Is("("):
 		if n, err = p.patternGroup(); err != nil {
 			return nil, err
@@ -224,7 +226,8 @@ func (p *parser) patternTerm() (n *PatternNode, err error) {
 		err = p.repetitions(n)
 	}
 	if at := p.peek().Pos; err == nil && p.patternSymbol("?") {
-		err = ErrorAt(at, "", "reluctant quantifiers are not supported; remove the ?, and make the variable's condition false for the row that should end the repetition")
+		err = ErrorOf(errkind.NotSupported, at, "",
+			"reluctant quantifiers are not supported; remove the ?, and make the variable's condition false for the row that should end the repetition")
 	}
 	return n, err
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // primary reads an operand with the members of a record that it gives.
@@ -121,7 +122,7 @@ func (p *parser) reference() (Expr, error) {
 	if t.Kind == TokenName && len(path) == 2 && strings.EqualFold(path[0], "system") {
 		name := systemName(path[1])
 		if name == "" {
-			return nil, ErrorAt(t.Pos, "System.Timestamp(), System.WindowStart(), System.WindowEnd(), or [system] if you mean a column",
+			return nil, ErrorOf(errkind.UnknownColumn, t.Pos, "System.Timestamp(), System.WindowStart(), System.WindowEnd(), or [system] if you mean a column",
 				"System.%s does not exist", Clip(path[1]))
 		}
 		c := &Call{Pos: t.Pos, Name: name}

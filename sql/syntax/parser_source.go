@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // sources reads the source after FROM, and each JOIN and APPLY.
@@ -33,11 +35,11 @@ func (p *parser) joins(q *Select) (err error) {
 			}
 			q.Joins = append(q.Joins, j)
 		case p.finite && p.is("NATURAL") && p.startsClause():
-			return ErrorAt(t.Pos, "", "NATURAL JOIN is not supported; name the columns, as in JOIN twins USING (deviceId)")
+			return ErrorOf(errkind.NotSupported, t.Pos, "", "NATURAL JOIN is not supported; name the columns, as in JOIN twins USING (deviceId)")
 		case p.isSymbol(","):
 			return ErrorAt(t.Pos, "", "FROM takes only one source; to read several sources, write JOIN, or combine one SELECT per source with UNION")
 		case p.is("OUTER") && p.ahead(1).Upper() == "JOIN":
-			return ErrorAt(t.Pos, "", "OUTER JOIN is not supported without LEFT; write LEFT OUTER JOIN")
+			return ErrorOf(errkind.NotSupported, t.Pos, "", "OUTER JOIN is not supported without LEFT; write LEFT OUTER JOIN")
 		case p.is("OUTER"), p.is("CROSS") && p.ahead(1).Upper() != "JOIN":
 			a, err := p.apply()
 			if err != nil {

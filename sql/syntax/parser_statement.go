@@ -1,6 +1,10 @@
 package syntax
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/gemello/gemello/windows/errkind"
+)
 
 // statement reads CREATE TABLE, or a query with the WITH before it. The steps
 // of a WITH hold for all queries up to the next one, also after a semicolon.
@@ -72,7 +76,7 @@ func (p *parser) steps(st *Statement) error {
 	at := p.peek().Pos
 	recursive := isName(p.ahead(1)) && p.word("RECURSIVE")
 	if recursive && !p.postgres {
-		return ErrorAt(at, "", "WITH RECURSIVE is not supported; for a series of times or numbers, use generate_series with 'gemello sql'")
+		return ErrorOf(errkind.NotSupported, at, "", "WITH RECURSIVE is not supported; for a series of times or numbers, use generate_series with 'gemello sql'")
 	}
 	for {
 		n, err := p.handle("a step name")

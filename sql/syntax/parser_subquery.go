@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/sql/civil"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // The names of the calls that stand for subqueries, and for a row of values such as (a, b).
@@ -35,7 +36,8 @@ func (p *parser) isSubquery() bool {
 // subquery reads a query in brackets that is part of an expression.
 func (p *parser) subquery(at Pos, kind string, operands ...Expr) (Expr, error) {
 	if !p.finite {
-		return nil, ErrorAt(p.ahead(1).Pos, "", "subqueries in expressions are not supported in a pipeline; join reference data or a WITH step, "+OrPast)
+		return nil, ErrorOf(errkind.NotSupported, p.ahead(1).Pos, "",
+			"subqueries in expressions are not supported in a pipeline; join reference data or a WITH step, "+OrPast)
 	}
 	if err := p.enter(); err != nil {
 		return nil, err
@@ -185,9 +187,9 @@ func (p *parser) frame(w *WindowClause) (err error) {
 	case !slices.Contains([]string{"ROWS", "RANGE", "GROUPS"}, t.Upper()):
 		return nil
 	case !p.finite:
-		return ErrorAt(t.Pos, "", "%s is not supported in a pipeline; bound the history with LIMIT DURATION, "+OrPast, t.Upper())
+		return ErrorOf(errkind.NotSupported, t.Pos, "", "%s is not supported in a pipeline; bound the history with LIMIT DURATION, "+OrPast, t.Upper())
 	case p.is("GROUPS"):
-		return ErrorAt(t.Pos, "ROWS or RANGE", "GROUPS is not supported")
+		return ErrorOf(errkind.NotSupported, t.Pos, "ROWS or RANGE", "GROUPS is not supported")
 	}
 	w.Frame = &Frame{Range: p.is("RANGE")}
 	p.at++

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // suffixed reads an operand with the casts, members and subscripts that follow it.
@@ -90,7 +92,7 @@ func (p *parser) comparedWith(x, y Expr) Expr {
 func (p *parser) element(at Pos, x Expr) (Expr, error) {
 	index, err := p.expr()
 	if p.peek().Text == ":" {
-		return nil, ErrorAt(p.peek().Pos, "unnest(…) WITH ORDINALITY, and a condition", "slices of arrays are not supported")
+		return nil, ErrorOf(errkind.NotSupported, p.peek().Pos, "unnest(…) WITH ORDINALITY, and a condition", "slices of arrays are not supported")
 	}
 	if err := cmp.Or(err, p.needSymbol("]")); err != nil {
 		return nil, err
@@ -109,7 +111,7 @@ func (p *parser) collation() error {
 	at := p.take().Pos
 	name, err := p.qualifiedName()
 	if name = strings.TrimPrefix(strings.ToLower(name), "pg_catalog."); err == nil && !slices.Contains([]string{"default", "c", "posix", "ucs_basic"}, name) {
-		return ErrorAt(at, `COLLATE "C"`, "the collation %s is not supported, because text is sorted by its bytes", Clip(name))
+		return ErrorOf(errkind.NotSupported, at, `COLLATE "C"`, "the collation %s is not supported, because text is sorted by its bytes", Clip(name))
 	}
 	return err
 }

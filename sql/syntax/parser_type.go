@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // plainTypes are the types without an argument.
@@ -50,6 +51,6 @@ func (p *parser) typeName() (windows.Kind, error) {
 		}
 		name += "(…)"
 	}
-	p.report(ErrorAt(t.Pos, k.String()+" (the types are "+all+")", "the type %s is not supported", name))
+	p.report(ErrorOf(errkind.NotSupported, t.Pos, k.String()+" (the types are "+all+")", "the type %s is not supported", name))
 	return k, nil
 }

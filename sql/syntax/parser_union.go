@@ -3,6 +3,8 @@ package syntax
 import (
 	"slices"
 	"strconv"
+
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // startsQuery reports whether a query follows, maybe in brackets.
@@ -56,7 +58,7 @@ func (p *parser) setOperations(operand func() ([]*Select, error), operators ...s
 			return nil, ErrorAt(last.Ordering.Pos, "", "ORDER BY and LIMIT cannot stand before %s; write them after the last SELECT, or put this SELECT in brackets", t.Upper())
 		}
 		if all && t.Upper() != "UNION" {
-			return nil, ErrorAt(t.Pos, "", "%s ALL is not supported; remove ALL, or count the rows of each side with GROUP BY", t.Upper())
+			return nil, ErrorOf(errkind.NotSupported, t.Pos, "", "%s ALL is not supported; remove ALL, or count the rows of each side with GROUP BY", t.Upper())
 		}
 		var right []*Select
 		if right, err = operand(); err != nil {

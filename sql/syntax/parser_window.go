@@ -1,6 +1,9 @@
 package syntax
 
-import "github.com/gemello/gemello/windows"
+import (
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
+)
 
 // WindowWord returns the kind of window that a function name stands for.
 func WindowWord(word string) (WindowKind, bool) {
@@ -20,7 +23,8 @@ func WindowWord(word string) (WindowKind, bool) {
 func (p *parser) groupItem() (GroupItem, error) {
 	g := GroupItem{Pos: p.peek().Pos}
 	if ((p.is("ROLLUP") || p.is("CUBE")) && p.ahead(1).Is("(")) || (p.is("GROUPING") && p.ahead(1).Upper() == "SETS") {
-		return g, ErrorAt(g.Pos, "", "ROLLUP, CUBE and GROUPING SETS are not supported; write one query for each level, and combine them with UNION ALL")
+		return g, ErrorOf(errkind.NotSupported, g.Pos, "",
+			"ROLLUP, CUBE and GROUPING SETS are not supported; write one query for each level, and combine them with UNION ALL")
 	}
 	if p.ahead(1).Kind == TokenSymbol && p.ahead(1).Text == "(" {
 		word := p.peek().Upper()

@@ -25,6 +25,8 @@ type Token struct {
 	Text string
 	Pos  Pos
 	Err  *Error
+	// unclosed is the closing quote that an invalid token lacks, or 0.
+	unclosed byte
 	// variable is set for @name, which is a string or a number to the parser.
 	variable *Variable
 	// parameter is the n of $n, which is a variable, too.
@@ -43,11 +45,9 @@ func (t *Token) Upper() string {
 // Is reports whether the token is a symbol.
 func (t *Token) Is(symbol string) bool { return t.Kind == TokenSymbol && t.Text == symbol }
 
-// describe names the token in an error message.
+// describe names any token but the end in an error message.
 func (t *Token) describe() string {
 	switch t.Kind {
-	case TokenEnd:
-		return "end of the query"
 	case TokenString:
 		return "string '" + Clip(t.Text) + "'"
 	case TokenBracket:

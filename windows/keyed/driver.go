@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 	"github.com/gemello/gemello/windows/rowstore"
 	"github.com/gemello/gemello/windows/stage"
 )
@@ -60,7 +61,7 @@ func newDriver[V any](o Options, agg *windows.Aggregator, codec rowstore.Codec[V
 func (d *driver[V]) Add(side int, row *stage.Row) error {
 	// Now rather than when the row is applied, so that the dead letter names the row's own record.
 	if refused := d.agg.Refuses(row.Values); refused != 0 && side != Early {
-		d.opt.Output.Fail(row, d.opt.Refused(refused))
+		d.opt.Output.Fail(row, errkind.Other, d.opt.Refused(refused))
 	}
 	needed := *row
 	needed.RecordKey = nil

@@ -9,6 +9,7 @@ import (
 
 	"github.com/gemello/gemello/internal/dev/soak"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 	"github.com/gemello/gemello/windows/stage"
 )
 
@@ -106,8 +107,8 @@ func sessionOf(s SessionOptions) func(Options) stage.Stage {
 	}
 }
 
-func (r *rig) Row(*stage.Row) error           { panic("a window emits results") }
-func (r *rig) Fail(_ *stage.Row, text string) { r.failures = append(r.failures, text) }
+func (r *rig) Row(*stage.Row) error                           { panic("a window emits results") }
+func (r *rig) Fail(_ *stage.Row, _ errkind.Kind, text string) { r.failures = append(r.failures, text) }
 func (r *rig) Result(res *windows.Result) error {
 	r.results = append(r.results, resultOf(res))
 	return nil

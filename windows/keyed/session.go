@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 	"github.com/gemello/gemello/windows/rowstore"
 	"github.com/gemello/gemello/windows/stage"
 )
@@ -139,7 +140,7 @@ func (s *Session) add(row *stage.Row) error {
 	}
 	if !known {
 		if groups == maxGroups || v.groupBytes > maxGroupBytes {
-			s.opt.Output.Fail(row, fmt.Sprintf("the session has reached the limit of %d groups or %d MiB of group keys, so the row is left out; "+
+			s.opt.Output.Fail(row, errkind.Other, fmt.Sprintf("the session has reached the limit of %d groups or %d MiB of group keys, so the row is left out; "+
 				"add more of the GROUP BY columns to OVER (PARTITION BY …)", maxGroups, maxGroupBytes>>20))
 			return nil
 		}

@@ -1,6 +1,9 @@
 package remark
 
-import "github.com/gemello/gemello/windows"
+import (
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
+)
 
 // Kind says what has happened to a record or a value. The metrics show this name.
 type Kind string
@@ -58,6 +61,8 @@ type Event struct {
 	// Count is the number of affected values. Zero means one. Rough says that Count is an estimate.
 	Count int64
 	Rough bool
+	// Cause classifies the error that Text describes, if an expression has failed.
+	Cause errkind.Kind
 	// Text is the expression that met the value, such as "MAX(temperature)", or says what went wrong.
 	Text string
 	// Value is the affected value, or NULL if it is not known.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // A Tally counts events by kind. Its size depends neither on the number of events nor on the number
@@ -28,6 +29,9 @@ type Count struct {
 	Example string       `json:",omitempty"` // short and printable
 	Senders []Sender     `json:",omitempty"` // the most frequent ones, in no order
 	Last    windows.Tick `json:",omitempty"` // when a Week got the newest event; 0 in other tallies
+
+	// Cause is that of the event in Example. It is known only on the node that has counted the event.
+	Cause errkind.Kind `json:"-"`
 }
 
 // Sender is a device or a record key, with a low estimate of its events.
@@ -65,6 +69,7 @@ func (t *Tally) add(e *Event, described int64) {
 	// The example is renewed whenever the count doubles, so a first odd record does not hide the usual cause.
 	if c.N < described || bits.Len64(uint64(c.N+n)) > bits.Len64(uint64(c.N)) {
 		c.Example = e.example()
+		c.Cause = e.Cause
 	}
 	c.N, c.Span, c.Rough = c.N+n, max(c.Span, e.Span), c.Rough || e.Rough
 	switch name := e.Sender[:min(len(e.Sender), maxName)]; {
@@ -136,7 +141,9 @@ func (t *Tally) Overlay(other Tally) {
 
 func (c *Count) merge(other Count) {
 	if other.Last > c.Last || (other.Last == c.Last && other.N > c.N) {
-		c.Example, c.Last = other.Example, other.Last
+		c.Example = other.Example
+		c.Cause = other.Cause
+		c.Last = other.Last
 	}
 	c.N, c.Span, c.Rough = c.N+other.N, max(c.Span, other.Span), c.Rough || other.Rough
 	for _, s := range other.Senders {

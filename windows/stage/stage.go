@@ -2,6 +2,7 @@ package stage
 
 import (
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 	"github.com/gemello/gemello/windows/remark"
 )
 
@@ -58,8 +59,9 @@ type Output interface {
 	Row(*Row) error
 	// Result takes a group of a window.
 	Result(*windows.Result) error
-	// Fail writes a dead letter about a row. The text says what failed and what to do.
-	Fail(row *Row, text string)
+	// Fail writes a dead letter about a row. The text says what failed and what to do, and cause
+	// classifies the failure.
+	Fail(row *Row, cause errkind.Kind, text string)
 }
 
 // Storage says where a stage keeps its state.

@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 	"github.com/gemello/gemello/windows/remark"
 	"github.com/gemello/gemello/windows/rowstore"
 	"github.com/gemello/gemello/windows/stage"
@@ -187,7 +188,7 @@ func (s *sieve) take(row *stage.Row) error {
 	if text := row.Values[sql.DedupReportColumn].Str(); text != "" {
 		var report heldReport
 		if json.Unmarshal([]byte(text), &report) != nil {
-			n.Fail(row, "cannot decode a row that another partition has sent")
+			n.Fail(row, errkind.Other, "cannot decode a row that another partition has sent")
 			return p.work()
 		}
 		p.makeReport(&report)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 	"github.com/gemello/gemello/windows/remark"
 	"github.com/gemello/gemello/windows/stage"
 )
@@ -129,7 +130,7 @@ func (n *node) Row(row *stage.Row) error {
 }
 
 // Fail writes a dead letter about a row that the node's stage cannot process.
-func (n *node) Fail(row *stage.Row, text string) {
+func (n *node) Fail(row *stage.Row, _ errkind.Kind, text string) {
 	n.pipeline.rowError(remark.Failed, row.Time, n.pipeline.graph, row.RecordKey, text)
 }
 

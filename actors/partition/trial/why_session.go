@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 	"github.com/gemello/gemello/windows/keyed"
 	"github.com/gemello/gemello/windows/stage"
 )
@@ -18,8 +19,8 @@ type groupSessions struct {
 	starts, ends []windows.Tick
 }
 
-func (g *groupSessions) Row(*stage.Row) error    { return nil }
-func (g *groupSessions) Fail(*stage.Row, string) {}
+func (g *groupSessions) Row(*stage.Row) error                  { return nil }
+func (g *groupSessions) Fail(*stage.Row, errkind.Kind, string) {}
 
 func (g *groupSessions) Result(r *windows.Result) error {
 	if slices.Equal(r.Key, g.tuple) {

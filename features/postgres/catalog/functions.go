@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // Short names for the signatures of functions.
@@ -112,7 +113,7 @@ func withoutValue(name string) *sql.SessionFunction {
 		return function(always(nil), boolType, 2, textType, textType, textType)
 	case "_pg_expandarray": // drivers apply it to the keys of indexes
 		return function(func([]windows.Value) (any, error) {
-			return nil, wire.Errorf(wire.NotSupported, "_pg_expandarray is not supported; use unnest")
+			return nil, notSupported("_pg_expandarray is not supported; use unnest")
 		}, syntax.TypeUnknown, 0, syntax.TypeUnknown)
 	}
 	return nil
@@ -211,7 +212,7 @@ func (v *View) currentSetting(args []windows.Value) (any, error) {
 func (v *View) setConfig(args []windows.Value) (_ any, err error) {
 	switch name, local := args[0].Str(), args[2].Bit(); {
 	case !v.Light:
-		return nil, wire.Errorf(wire.NotSupported, "set_config is not supported in a query of the hub's data; call it in a separate statement")
+		return nil, notSupported("set_config is not supported in a query of the hub's data; call it in a separate statement")
 	case args[1].IsNull():
 		v.Settings, err = v.Settings.Reset(name, local)
 	default:
@@ -256,4 +257,10 @@ func prettySize(args []windows.Value) (any, error) {
 		size, units = size/(1<<10), units[1:]
 	}
 	return fmt.Sprintf("%.0f %s", math.Round(size), units[0]), nil
+}
+
+// notSupported returns the error of a call that the port cannot answer. The client gets the error itself if the
+// binder makes the call. If a row makes the call, the engine keeps only the error's message and kind.
+func notSupported(message string) error {
+	return errkind.With(errkind.NotSupported, wire.Errorf(wire.NotSupported, "%s", message))
 }

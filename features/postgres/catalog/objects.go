@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/sql/library"
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // The schema of the user's tables, and the owner of everything.
@@ -67,7 +68,9 @@ func (o *objects) find(v windows.Value) (int64, error) {
 			return oid, nil
 		}
 	}
-	return 0, wire.Errorf(o.missing, "%s %.80q does not exist", o.kind, text)
+
+	// If the name comes from a row, the engine keeps only the message and the kind.
+	return 0, errkind.With(errkind.UnknownColumn, wire.Errorf(o.missing, "%s %.80q does not exist", o.kind, text))
 }
 
 // name returns the text of an OID.

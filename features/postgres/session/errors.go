@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"errors"
 	"strings"
 	"unicode/utf8"
@@ -12,6 +13,7 @@ import (
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/sql/syntax"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 // explain gives an error its SQLSTATE.
@@ -19,9 +21,11 @@ func (s *Session) explain(err error) *wire.Error {
 	if known, ok := errors.AsType[*wire.Error](err); ok {
 		return known
 	}
+
 	_, refused := errors.AsType[*share.Refusal](err)
 	_, overMemory := errors.AsType[*past.MemoryError](err)
 	down := outage.Current(s.ctx)
+
 	var code string
 	switch {
 	case errors.Is(err, rest.ErrQueryTimeout), errors.Is(err, rest.ErrQueryCanceled):
@@ -36,89 +40,60 @@ func (s *Session) explain(err error) *wire.Error {
 		code = wire.UndefinedTable
 	case errors.Is(err, rest.ErrSQL):
 		code = wire.Syntax
-	case errors.Is(err, device.ErrArgument) && strings.Contains(err.Error(), "has more than one row"):
-		code = severalRows
+	case errkind.Of(err) == errkind.SeveralRows: // also a device.ErrArgument
+		code = wire.SeveralRows
 	case errors.Is(err, device.ErrArgument):
 		code = wire.InvalidValue
 	case errors.Is(err, rest.ErrDamaged):
 		code = wire.DataCorrupted
-	case down != nil:
-		code, err = wire.SystemError, down
-	case !rest.Classify(err).Hide:
+	case down != nil: // the outage explains more than the error that it has caused
+		code = wire.SystemError
+		err = down
+	case !rest.Classify(err).Hide: // the message is meant for users
 		code = wire.SystemError
 	default:
 		s.o.Logger.Error("a query on the PostgreSQL port failed", "user", s.user.Name, "err", err)
 		return wire.Errorf(wire.Internal, "the query failed with an internal error; ask an admin to check the node's log")
 	}
+
 	return &wire.Error{Code: code, Message: rest.Classify(err).Message(err)}
 }
 
-// The SQLSTATEs of mistakes with types and values.
-const (
-	severalRows      = "21000"
-	dataException    = "22000"
-	numberOutOfRange = "22003"
-	invalidTime      = "22007"
-	timeOutOfRange   = "22008"
-	divisionByZero   = "22012"
-	typeMismatch     = "42804"
-	cannotCast       = "42846"
-)
-
-// mistakes gives an SQLSTATE to the engine's errors, which have only a text. Any other error is one of syntax.
-var mistakes = []struct{ phrase, code string }{
-	{"unknown function", wire.UndefinedFunction},
-	{"cannot be applied to", wire.UndefinedFunction},
-	{"cannot take a value of the type", wire.UndefinedFunction},
-	{"but must have the type boolean", typeMismatch},
-	{"but must have the type", wire.UndefinedFunction},
-	{"and no value that fits", wire.UndefinedFunction},
-	{"cannot be matched", typeMismatch},
-	{"cannot cast the type", cannotCast},
-	{"is not a valid value of the type date", invalidTime},
-	{"is not a valid value of the type time", invalidTime},
-	{"is not a valid value of the type interval", invalidTime},
-	{"does not match the pattern", invalidTime},
-	{"is not a valid value of the type", wire.InvalidText},
-	{"is not valid JSON", wire.InvalidText},
-	{"division by zero", divisionByZero},
-	{"the time is out of range", timeOutOfRange},
-	{"the parts do not form a valid", timeOutOfRange},
-	{"is out of range", numberOutOfRange},
-	{"value to an integer", numberOutOfRange},
-	{"has more than one row", severalRows},
-	{"than the limit of", wire.LimitExceeded},
-	{"the work limit", wire.LimitExceeded},
-	{"is not a time zone", wire.InvalidValue},
-	{"is not a unit of time", wire.InvalidValue},
-	{"is not a part of", wire.InvalidValue},
-	{"neither in GROUP BY", wire.Grouping},
-	{"cannot contain a window function", wire.Grouping},
-	{"cannot be named here", wire.UndefinedTable},
-	{"is ambiguous", wire.AmbiguousColumn},
-	{"has no column", wire.UndefinedColumn},
-	{"does not exist", wire.UndefinedColumn},
-	{"not supported", wire.NotSupported},
-	{"cannot compute", dataException},
+// sqlStates has the SQLSTATE for each kind of the engine's errors. Any other error is one of syntax.
+var sqlStates = map[errkind.Kind]string{
+	errkind.UnknownFunction:  wire.UndefinedFunction,
+	errkind.UnknownTable:     wire.UndefinedTable,
+	errkind.UnknownColumn:    wire.UndefinedColumn,
+	errkind.AmbiguousColumn:  wire.AmbiguousColumn,
+	errkind.NotSupported:     wire.NotSupported,
+	errkind.Grouping:         wire.Grouping,
+	errkind.WrongOperand:     wire.UndefinedFunction,
+	errkind.TypeMismatch:     wire.TypeMismatch,
+	errkind.CannotCast:       wire.CannotCast,
+	errkind.InvalidText:      wire.InvalidText,
+	errkind.InvalidTime:      wire.InvalidTime,
+	errkind.InvalidArgument:  wire.InvalidValue,
+	errkind.NumberOutOfRange: wire.NumberOutOfRange,
+	errkind.TimeOutOfRange:   wire.TimeOutOfRange,
+	errkind.DivisionByZero:   wire.DivisionByZero,
+	errkind.SeveralRows:      wire.SeveralRows,
+	errkind.LimitExceeded:    wire.LimitExceeded,
+	errkind.CannotCompute:    wire.DataException,
 }
 
-// locate gives a mistake in the statement's query its position in the client's text. It returns any other error
-// as it is.
+// locate gives a mistake in the statement's query its SQLSTATE and its position in the client's text. It returns
+// any other error as it is.
 func (st *statement) locate(err error) error {
 	mistake, ok := errors.AsType[*syntax.Error](err)
 	if !ok {
 		return err
 	}
-	e := &wire.Error{Code: wire.Syntax, Message: mistake.Msg}
+
+	e := &wire.Error{Code: cmp.Or(sqlStates[mistake.Kind], wire.Syntax), Message: mistake.Msg}
 	if mistake.Expected != "" {
 		e.Message += "; expected " + mistake.Expected
 	}
-	for _, m := range mistakes {
-		if strings.Contains(mistake.Msg, m.phrase) {
-			e.Code = m.code
-			break
-		}
-	}
+
 	if lines := strings.SplitAfter(st.Text, "\n"); 1 <= mistake.Line && mistake.Line <= len(lines) {
 		e.Position = utf8.RuneCountInString(st.before+strings.Join(lines[:mistake.Line-1], "")) + mistake.Column
 	}

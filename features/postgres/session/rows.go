@@ -148,7 +148,7 @@ func (s *Session) sendRows(p *portal, f formats, limit int64) (n int64, err erro
 			}
 			switch {
 			case !fits && c.OID == pgtype.Int4OID:
-				return n, wire.Errorf(numberOutOfRange, "the value %s of the column %q is out of range for an integer; cast to bigint instead", jsontext.AppendValue(nil, v), c.Name)
+				return n, wire.Errorf(wire.NumberOutOfRange, "the value %s of the column %q is out of range for an integer; cast to bigint instead", jsontext.AppendValue(nil, v), c.Name)
 			case !fits:
 				s.warnOfColumn(p, i, v, "values that do not fit its type", "returned as NULL; cast the column to text to see them")
 			case c.OID != pgtype.Float8OID || !values.IsLong(v):

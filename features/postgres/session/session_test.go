@@ -21,6 +21,7 @@ import (
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/errkind"
 )
 
 func TestTheErrorsOfAQueryGetTheirSQLSTATE(t *testing.T) {
@@ -29,7 +30,7 @@ func TestTheErrorsOfAQueryGetTheirSQLSTATE(t *testing.T) {
 		rest.ErrQueryTimeout: "57014", rest.ErrQueryCanceled: "57014", rest.ErrQueryLimit: "54000", &past.MemoryError{}: "54000",
 		rest.ErrForbidden: "42501", device.ErrNoObject: "42P01", rest.ErrSQL: "42601", device.ErrArgument: "22023",
 		rest.ErrDamaged: "XX001", device.ErrUnavailable: "58000",
-		fmt.Errorf("%w: the subquery has more than one row", device.ErrArgument): "21000",
+		errkind.With(errkind.SeveralRows, device.ErrArgument): "21000",
 		io.EOF: "XX000", // must not pass for the end of the rows
 	}
 	for err, code := range codes {

@@ -28,9 +28,9 @@ var directions = []direction{
 		why: "a mistake in code that the model shares with the product would pass every check"},
 	{from: []string{"console"}, not: []string{"..."}, but: []string{"internal/share", "internal/turns"},
 		why: "it serves pages, which reach the hub only through the admin API"},
-	{from: []string{"sql"}, not: []string{"..."}, but: []string{"windows", "sql/civil", "sql/geo", "sql/graph", "sql/jscheck", "sql/jsontext", "sql/library", "sql/syntax", "windows/remark", "windows/rowid", "windows/timezone", "internal/jsonscan", "internal/regexcost", "internal/spelling", "internal/plural"},
+	{from: []string{"sql"}, not: []string{"..."}, but: []string{"windows", "sql/civil", "sql/geo", "sql/graph", "sql/jscheck", "sql/jsontext", "sql/library", "sql/syntax", "windows/errkind", "windows/remark", "windows/rowid", "windows/timezone", "internal/jsonscan", "internal/regexcost", "internal/spelling", "internal/plural"},
 		why: "text to plan is a pure function"},
-	{from: []string{"sql/syntax"}, not: []string{"..."}, but: []string{"windows", "sql/civil", "sql/jsontext", "internal/plural"},
+	{from: []string{"sql/syntax"}, not: []string{"..."}, but: []string{"windows", "windows/errkind", "sql/civil", "sql/jsontext", "internal/plural"},
 		why: "it turns text into a tree and back, and knows nothing of evaluation"},
 	{from: []string{"sql/jsontext"}, not: []string{"..."}, but: []string{"windows", "sql/civil", "internal/jsonscan"},
 		why: "a package that only reads or writes JSON should not need the compiler"},
@@ -40,6 +40,8 @@ var directions = []direction{
 		why: "a query over the past needs a place and a user's rights, which hub/pastsql provides"},
 	{from: []string{"sql/logrecord"}, not: []string{"..."}, but: []string{"windows", "device"},
 		why: "every core and its host build on it, whether they run SQL or not"},
+	{from: []string{"windows/errkind"}, not: []string{"..."}, but: []string{"windows"},
+		why: "every part of the SQL engine builds on it"},
 	{from: []string{"windows/rowstore"}, not: []string{"..."}, but: []string{"windows", "windows/stage"},
 		why: "every stream operator builds on it"},
 	{from: []string{"sql/fields"}, not: []string{"..."}, but: []string{"windows/...", "sql/...", "device", "device/resource", "internal/spelling"},
@@ -205,7 +207,7 @@ var libraries = []library{
 
 // pure are the packages that never read clocks, start goroutines or use
 // randomness.
-var pure = []string{"internal/jsonscan", "internal/binread", "internal/plainjson", "internal/plural", "internal/rowtable", "internal/mqtttopic", "device", "device/manifest", "features/pubsub/rules", "edge/agent/lifecycle", "device/enrollment", "device/query", "device/latest", "windows", "sql", "sql/civil", "sql/jsontext", "sql/library", "sql/syntax", "sql/relation", "sql/execution", "sql/logrecord", "sql/twinpath", "windows/timezone", "sql/fields", "sql/payload", "sql/payload/protoschema", "sql/payload/sparkplug", "actors/partition/births", "actors/partition/marks", "sql/pipeline", "sql/actor", "sql/join", "sql/analytic", "sql/pattern", "sql/graph", "windows/keyed", "windows/hopping", "windows/stage", "windows/rowstore", "windows/rowid", "actors/partition/twinhistory", "actors/partition/twins", "internal/csvrows", "actors/partition", "actors/partition/devices", "actors/partition/pipelines", "actors/partition/trial", "actors/placement", "device/alarm", "features/alarms/coverage", "features/alarms/tracker", "features/alarms/conditions", "features/alarms/replay", "features/repair/schedule"}
+var pure = []string{"internal/jsonscan", "internal/binread", "internal/plainjson", "internal/plural", "internal/rowtable", "internal/mqtttopic", "device", "device/manifest", "features/pubsub/rules", "edge/agent/lifecycle", "device/enrollment", "device/query", "device/latest", "windows", "sql", "sql/civil", "sql/jsontext", "sql/library", "sql/syntax", "sql/relation", "sql/execution", "sql/logrecord", "sql/twinpath", "windows/timezone", "sql/fields", "sql/payload", "sql/payload/protoschema", "sql/payload/sparkplug", "actors/partition/births", "actors/partition/marks", "sql/pipeline", "sql/actor", "sql/join", "sql/analytic", "sql/pattern", "sql/graph", "windows/errkind", "windows/keyed", "windows/hopping", "windows/stage", "windows/rowstore", "windows/rowid", "actors/partition/twinhistory", "actors/partition/twins", "internal/csvrows", "actors/partition", "actors/partition/devices", "actors/partition/pipelines", "actors/partition/trial", "actors/placement", "device/alarm", "features/alarms/coverage", "features/alarms/tracker", "features/alarms/conditions", "features/alarms/replay", "features/repair/schedule"}
 
 // readsFormat reports whether an import is the only kind of library that a pure package may use: the
 // payload decoders need Protobuf's wire format and the compiler of .proto files, and the parser of Avro's
