@@ -34,7 +34,7 @@ func invalidValueKind(t syntax.Type) errkind.Kind {
 		t = t.Element()
 	}
 
-	if t.IsTime() || t.IsLength() {
+	if isTemporal(t) {
 		return errkind.InvalidTime
 	}
 	return errkind.InvalidText
@@ -54,7 +54,7 @@ func wrongTypeKind(needed syntax.Type) errkind.Kind {
 
 // outOfRange returns the kind and the reason of an overflow.
 func outOfRange(t syntax.Type) (kind errkind.Kind, reason string) {
-	if t.IsTime() || t.IsLength() {
+	if isTemporal(t) {
 		return errkind.TimeOutOfRange, "the time is out of range"
 	}
 	return errkind.NumberOutOfRange, "the result is out of range for its type"
