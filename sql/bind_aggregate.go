@@ -11,16 +11,17 @@ import (
 
 // listAggregate types array_agg and string_agg.
 func (b *binder) listAggregate(x *syntax.Call, name string) syntax.Expr {
-	for i := 0; x.Over != nil && i < len(x.Over.Order); i++ {
-		b.warnOfTextOrder(x.Over.Order[i].X)
-		x.Over.Order[i].X = b.sortable(x.Over.Order[i].X)
+	if x.Over != nil {
+		b.settleSortKeys(x, true)
 	}
+
 	if name == "COLLECT" {
 		if b.types[x.Args[0]].IsArray() {
 			return b.typed(x, syntax.TypeJSON)
 		}
 		return b.typed(x, b.types[x.Args[0]].ArrayAsJSON())
 	}
+
 	for i := range x.Args {
 		x.Args[i] = b.asText(x.Args[i])
 		if v, isConstant := valueOfConstant(x.Args[i]); isConstant && i == 1 { // NULL is no separator

@@ -96,20 +96,27 @@ func (b *binder) settleKeys(s *syntax.Select) {
 
 // settleOrder is settleKeys for the keys within a call.
 func (b *binder) settleOrder(x *syntax.Call) {
-	if x.Distinct && syntax.EqualNames(x.Name, "COUNT") && len(x.Args) == 1 && b.mayBeSpelled(x.Args[0]) {
+	countsDistinct := x.Distinct && syntax.EqualNames(x.Name, "COUNT") && len(x.Args) == 1
+	if countsDistinct && b.mayBeSpelled(x.Args[0]) {
 		x.Args[0] = b.sortable(x.Args[0])
 	}
 	if x.Over == nil || !b.postgres {
 		return
 	}
+
 	for i, key := range x.Over.Partition {
 		if b.mayBeSpelled(key) {
 			x.Over.Partition[i] = b.sortable(key)
 		}
 	}
+	b.settleSortKeys(x, !syntax.IsWindowCall(x)) // a window function sorts texts exactly by itself
+}
+
+// settleSortKeys makes the intervals in a call's ORDER BY sortable, and with castTexts also the texts.
+func (b *binder) settleSortKeys(x *syntax.Call, castTexts bool) {
 	for i, key := range x.Over.Order {
 		b.warnOfTextOrder(key.X)
-		if b.mayBeSpelled(key.X) || !syntax.IsWindowCall(x) { // a window function sorts texts exactly by itself
+		if castTexts || b.mayBeSpelled(key.X) {
 			x.Over.Order[i].X = b.sortable(key.X)
 		}
 	}

@@ -24,7 +24,7 @@ type SievedRows interface {
 
 func sieveBit(x float64) uint64 {
 	word := math.Float64bits(x + 0) // -0 equals 0
-	return (word ^ word>>32) * 0x9e3779b97f4a7c15 >> (64 - sieveBits)
+	return windows.HashWord(word) >> (64 - sieveBits)
 }
 
 // Add adds a key.

@@ -98,7 +98,7 @@ func (r *recentNumbers) addNew(b *numberBag, floats []float64) int32 {
 	r.bag = b
 	for i, x := range floats {
 		word := orderedFloat(x + 0)
-		if seen := &r.words[hashWord(word)>>(64-15)]; *seen != word {
+		if seen := &r.words[HashWord(word)>>(64-15)]; *seen != word {
 			if math.Abs(x) >= 1<<53 {
 				return int32(i)
 			}
@@ -109,7 +109,8 @@ func (r *recentNumbers) addNew(b *numberBag, floats []float64) int32 {
 	return int32(len(floats))
 }
 
-func hashWord(word uint64) uint64 { return (word ^ word>>32) * 0x9e3779b97f4a7c15 }
+// HashWord hashes an integer or the bits of a float for a table in memory. Use the highest bits of the result.
+func HashWord(word uint64) uint64 { return (word ^ word>>32) * 0x9e3779b97f4a7c15 }
 
 // join adds the numbers of another bag, which may be nil. The two then share chunks.
 func (b *numberBag) join(other *numberBag) {
@@ -160,7 +161,7 @@ func (b *numberBag) condense(most int) (done bool) {
 	places := make([]int32, 1<<size) // a hash table of indexes in found, from 1
 	found := make([]repeatedNumber, 0, most)
 	for word, times := range b.all {
-		at := int(hashWord(word) >> (64 - size))
+		at := int(HashWord(word) >> (64 - size))
 		for places[at] != 0 && found[places[at]-1].word != word {
 			at = (at + 1) & (len(places) - 1)
 		}

@@ -115,8 +115,9 @@ func (c *column) addCodes(words []uint64, stride int, runs []Run, n *Numbers, t 
 				continue
 			}
 			if n.Kind == String && n.Present == nil {
-				same := repeatsOfFirst(n.Codes[i:r.To])
-				i, repeats = i+same, repeats+uint64(same)
+				same := RunEnd(n.Codes[i+1:r.To], 0, n.Codes[i])
+				i += int32(same)
+				repeats += uint64(same)
 			}
 			pair := uint64(r.Group+1) << 32
 			if n.Kind == String {
@@ -136,13 +137,16 @@ func (c *column) addCodes(words []uint64, stride int, runs []Run, n *Numbers, t 
 	}
 }
 
-// repeatsOfFirst returns how many codes after the first are equal to it, in blocks of four.
-func repeatsOfFirst(codes []int32) int32 {
-	first, rest := codes[0], codes[1:]
-	for len(rest) >= 4 && (rest[0]^first)|(rest[1]^first)|(rest[2]^first)|(rest[3]^first) == 0 {
+// RunEnd returns the first place from i on that has another word than w, or else len(words).
+func RunEnd[T int32 | int64](words []T, i int, w T) int {
+	rest := words[i:]
+	for len(rest) >= 4 && (rest[0]^w)|(rest[1]^w)|(rest[2]^w)|(rest[3]^w) == 0 {
 		rest = rest[4:]
 	}
-	return int32(len(codes) - 1 - len(rest))
+	for len(rest) > 0 && rest[0] == w {
+		rest = rest[1:]
+	}
+	return len(words) - len(rest)
 }
 
 // keepNumbers is keepValue for a run.

@@ -151,7 +151,7 @@ func (s *stagedRun) rows(stage *sql.Stage, a allowance, emit relation.Emit) erro
 	case stage.Join != nil:
 		return s.join(stage, a, emit)
 	case stage.Over != nil:
-		if slices.ContainsFunc(stage.Over.Calls, func(c sql.OverCall) bool { return math.IsNaN(c.Frame.Start) || math.IsNaN(c.Frame.End) }) {
+		if slices.ContainsFunc(stage.Over.Calls, hasNullBound) {
 			return syntax.ErrorAt(syntax.Pos{Line: 1, Column: 1}, "a number of ROWS", "NULL cannot be the bound of a frame")
 		}
 		over := relation.NewOver(stage.Over, host)
@@ -181,6 +181,10 @@ func (s *stagedRun) rows(stage *sql.Stage, a allowance, emit relation.Emit) erro
 	}
 	return nil
 }
+
+// hasNullBound reports whether a bound of a call's frame is a parameter whose value is NULL. The binder cannot
+// refuse such a call, because a statement is described with NULL for all of its parameters.
+func hasNullBound(c sql.OverCall) bool { return math.IsNaN(c.Frame.Start) || math.IsNaN(c.Frame.End) }
 
 func (s *stagedRun) fill(stage *sql.Stage, a allowance, host relation.Host) (err error) {
 	plan := stage.Fill

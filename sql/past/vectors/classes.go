@@ -105,7 +105,7 @@ func splitBy[T int32 | int64](c *classes, words []T) {
 	for i := range runs {
 		r := &runs[i]
 		word, parent := int64(words[r.From]), int16(r.Group)
-		at := (uint64(word^word>>32) + uint64(parent)<<20) * 0x9e3779b97f4a7c15 >> (64 - slotBits)
+		at := windows.HashWord(uint64(word)+uint64(parent)<<20) >> (64 - slotBits)
 		s := &slots[at]
 		if s.epoch != epoch || s.word != word || s.parent != parent {
 			s = c.search(at, word, r)
@@ -133,7 +133,7 @@ func cutRuns[T int32 | int64](cut, runs []windows.Run, words []T) []windows.Run 
 	cut = cut[:0]
 	for _, r := range runs {
 		for end, blind := r.To, int32(shortRun); r.From < end; r.From = r.To {
-			r.To = int32(runEnd(words[:end], int(r.From)+1, words[r.From]))
+			r.To = int32(windows.RunEnd(words[:end], int(r.From)+1, words[r.From]))
 			if r.To >= min(r.From+shortRun, end) {
 				cut, blind = append(cut, r), max(blind/2, shortRun)
 				continue
@@ -153,16 +153,4 @@ func cutRows(cut []windows.Run, runs ...windows.Run) []windows.Run {
 		}
 	}
 	return cut
-}
-
-// runEnd returns the first place from i on that has another word than w.
-func runEnd[T int32 | int64](words []T, i int, w T) int {
-	rest := words[i:]
-	for len(rest) >= 4 && (rest[0]^w)|(rest[1]^w)|(rest[2]^w)|(rest[3]^w) == 0 {
-		rest = rest[4:]
-	}
-	for len(rest) > 0 && rest[0] == w {
-		rest = rest[1:]
-	}
-	return len(words) - len(rest)
 }
