@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gemello/gemello/internal/dev/pgserver"
+	"github.com/gemello/gemello/internal/dev/pgserver/pgtest"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/syntax"
@@ -18,21 +18,7 @@ import (
 )
 
 func TestTheLibraryGivesTheRowsOfPostgreSQL(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow: starts PostgreSQL")
-	}
-	server, err := pgserver.New(t.Context(), pgserver.Options{})
-	if errors.Is(err, pgserver.ErrNotInstalled) {
-		t.Skip(err)
-	} else if err != nil {
-		t.Fatal(err)
-	}
-	defer server.Close()
-	conn, err := server.Connect(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer conn.Close(t.Context())
+	conn := pgtest.Start(t)
 	f := newSameData(1)
 	if _, err := conn.Exec(t.Context(), f.load+"SET jit = off; SET TIME ZONE 'Europe/Rome'").ReadAll(); err != nil {
 		t.Fatal(err)

@@ -3,7 +3,6 @@ package past
 import (
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -14,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gemello/gemello/internal/dev/pgserver"
+	"github.com/gemello/gemello/internal/dev/pgserver/pgtest"
 	"github.com/gemello/gemello/internal/dev/soak"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/persistence/history/historytest"
@@ -155,22 +154,9 @@ func runPostgresDialect(t *testing.T, f sameData, text string, session *sql.Post
 }
 
 func TestQueriesGiveTheRowsOfPostgreSQL(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow: starts PostgreSQL")
-	}
-	server, err := pgserver.New(t.Context(), pgserver.Options{})
-	if errors.Is(err, pgserver.ErrNotInstalled) {
-		t.Skip(err)
-	} else if err != nil {
-		t.Fatal(err)
-	}
-	defer server.Close()
+	conn := pgtest.Start(t)
 	f := newSameData(1)
-	conn, err := server.Connect(t.Context())
-	if err == nil {
-		defer conn.Close(t.Context())
-		_, err = conn.Exec(t.Context(), f.load).ReadAll()
-	}
+	_, err := conn.Exec(t.Context(), f.load).ReadAll()
 	file, readErr := os.ReadFile("testdata/postgres.sql")
 	if err := cmp.Or(err, readErr); err != nil {
 		t.Fatal(err)

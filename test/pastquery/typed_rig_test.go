@@ -2,7 +2,6 @@ package pastquery
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -18,7 +17,6 @@ import (
 	"github.com/gemello/gemello/features/history/rowfile"
 	"github.com/gemello/gemello/features/history/shred"
 	"github.com/gemello/gemello/features/postgres/values"
-	"github.com/gemello/gemello/internal/dev/pgserver"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/past"
@@ -131,26 +129,6 @@ func (table *typedTable) ask(t *testing.T, text, zone string) (rows [][]string, 
 	}
 	_, err = q.Run(t.Context(), o)
 	return rows, notices, err
-}
-
-// startPostgreSQL returns a connection to a real server, or skips the test.
-func startPostgreSQL(t *testing.T) *pgconn.PgConn {
-	if testing.Short() {
-		t.Skip("slow: starts PostgreSQL")
-	}
-	server, err := pgserver.New(t.Context(), pgserver.Options{})
-	if errors.Is(err, pgserver.ErrNotInstalled) {
-		t.Skip(err)
-	} else if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { server.Close() })
-	conn, err := server.Connect(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { conn.Conn().Close() })
-	return conn
 }
 
 func askPostgreSQL(t *testing.T, conn *pgconn.PgConn, text, zone string) (rows [][]string, err error) {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gemello/gemello/internal/dev/pgserver/pgtest"
 	"github.com/gemello/gemello/internal/dev/soak"
 )
 
@@ -88,7 +89,7 @@ func typedText(random *rand.Rand, kind string, depth int) string {
 }
 
 func TestRandomExpressionsOverMessyDataAgreeWithPostgreSQL(t *testing.T) {
-	conn, queries := startPostgreSQL(t), 300
+	conn, queries := pgtest.Start(t), 300
 	if soak.On() {
 		queries = 3000
 	}

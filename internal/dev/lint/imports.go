@@ -131,7 +131,7 @@ var directions = []direction{
 	{from: []string{"features/*/*"}, not: []string{"hub"},
 		why: "only the top package of a feature connects the feature to the node"},
 	{from: []string{"...", "!cmd/...", "!bench/...", "!internal/...", "!edge/edgetest", "!hub/hubtest", "!hub/wiretest", "!sinks/sinktest"},
-		not: []string{"bench/...", "cmd/...", "api/apitest", "features/certificates/catest", "features/sso/providertest", "hub/hubtest", "hub/wiretest", "internal/dev/lint", "internal/pki/pkitest", "internal/dev/refdocs", "internal/dev/pgserver", "internal/dev/s3server", "internal/dev/testbuild", "internal/rawmqtt/...", "persistence/history/historytest", "persistence/logtest", "persistence/schemas/schemastest", "sinks/sinktest"},
+		not: []string{"bench/...", "cmd/...", "api/apitest", "features/certificates/catest", "features/sso/providertest", "hub/hubtest", "hub/wiretest", "internal/dev/lint", "internal/pki/pkitest", "internal/dev/refdocs", "internal/dev/pgserver/...", "internal/dev/s3server", "internal/dev/testbuild", "internal/rawmqtt/...", "persistence/history/historytest", "persistence/logtest", "persistence/schemas/schemastest", "sinks/sinktest"},
 		why: "nothing is built on workloads, commands and test machinery"},
 }
 
@@ -196,7 +196,7 @@ var libraries = []library{
 		why: "one package sends the client secret, with timeouts and size limits"},
 	{prefix: "github.com/paulmach/orb", by: []string{"sql/geo"}, tests: []string{"sql/geo"},
 		why: "queries see shapes and their relations, not the library's types"},
-	{prefix: "github.com/jackc/pgx", by: []string{"sinks/postgres", "internal/dev/pgserver", "features/postgres/...", "test/sdk/sqltools/pgx"}, tests: []string{"test/pastquery", "sinks/postgres", "test/node", "features/postgres/...", "test/sqlcases"},
+	{prefix: "github.com/jackc/pgx", by: []string{"sinks/postgres", "internal/dev/pgserver/...", "features/postgres/...", "test/sdk/sqltools/pgx"}, tests: []string{"test/pastquery", "sinks/postgres", "test/node", "features/postgres/...", "test/sqlcases"},
 		why: "only the PostgreSQL sink, listeners.postgres and their tests speak that protocol"},
 	{prefix: "modernc.org/", by: []string{"sql/udf"},
 		why: "the JavaScript interpreter needs unsafe memory and is slow to compile, so it stays behind sql.Functions"},
