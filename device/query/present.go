@@ -116,17 +116,29 @@ func appendPresent(dst []byte, states map[string]any, empty bool) []byte {
 	return dst
 }
 
-// CutPresent returns a row without its member [PresentName], and that member's value, or nil.
+// CutPresent returns a row without its last member [PresentName], and that member's value, or nil. It parses
+// only that value, because the rest of the row can be a whole twin. The row must be compact JSON.
 func CutPresent(row []byte) (rest, states []byte) {
 	const key = `"` + PresentName + `":`
-	var members map[string]json.RawMessage
-	if !bytes.Contains(row, []byte(key)) || json.Unmarshal(row, &members) != nil {
+	if !bytes.Contains(row, []byte(key)) { // faster than the search from the end
 		return row, nil
 	}
-	states = members[PresentName]
-	before, isLast := bytes.CutSuffix(row, []byte(key+string(states)+"}"))
-	if !isLast {
-		return row, nil
+
+	members := bytes.TrimSuffix(row, []byte("}"))
+	for before := members; ; {
+		at := bytes.LastIndex(before, []byte(key))
+		if at < 1 {
+			return row, nil
+		}
+		before = members[:at]
+		value := members[at+len(key):]
+
+		// The key may also be the end of a longer name, or lie in a nested object. In a nested object, more than
+		// one value follows the key.
+		startsMember := members[at-1] == ',' || members[at-1] == '{'
+		if startsMember && json.Valid(value) {
+			rest = bytes.Clone(bytes.TrimSuffix(before, []byte(",")))
+			return append(rest, '}'), bytes.Clone(value)
+		}
 	}
-	return append(bytes.Clone(bytes.TrimSuffix(before, []byte(","))), '}'), states
 }

@@ -75,3 +75,19 @@ func TestRowsAndGroupsSayWhichValuesAreUnfitOrStale(t *testing.T) {
 		}
 	}
 }
+
+func TestCutPresentTakesOnlyTheLastMemberOfTheRow(t *testing.T) {
+	for _, c := range []struct{ row, rest, states string }{
+		{row: `{"a":1,"$present":{"a":2}}`, rest: `{"a":1}`, states: `{"a":2}`},
+		{row: `{"$present":{}}`, rest: `{}`, states: `{}`},
+		{row: `{"a":1,"$present":{"$present":2}}`, rest: `{"a":1}`, states: `{"$present":2}`},
+		{row: `{"a":1}`, rest: `{"a":1}`},
+		{row: `{"a":{"$present":1}}`, rest: `{"a":{"$present":1}}`},
+		{row: `{"$present":1,"a":2}`, rest: `{"$present":1,"a":2}`},
+		{row: `{"a\"$present":1}`, rest: `{"a\"$present":1}`},
+	} {
+		if rest, states := CutPresent([]byte(c.row)); string(rest) != c.rest || string(states) != c.states {
+			t.Errorf("%s: got %s and %s, want %s and %s", c.row, rest, states, c.rest, c.states)
+		}
+	}
+}
