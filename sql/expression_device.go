@@ -22,6 +22,11 @@ func (x *Expression) ReadsMessage(except string) bool {
 	})
 }
 
+// ReadsSenderID reports whether an expression reads the built-in column deviceId or moduleId.
+func (x *Expression) ReadsSenderID() bool {
+	return slices.ContainsFunc(x.Query.fields, func(f field) bool { return f.builtin == builtinDevice || f.builtin == builtinModule })
+}
+
 // DeviceConditions returns those operands of a condition's outermost ANDs that need no message. If one of
 // them is not true for a device, the condition holds for none of the device's messages.
 func (x *Expression) DeviceConditions(rules windows.Rules) []*Expression {

@@ -135,3 +135,22 @@ func TestWarningsNameFieldsThatNoRecentRecordHas(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAKeyThatMixesTheTwinWithOtherValuesGetsAWarning(t *testing.T) {
+	for _, c := range []struct {
+		key   string
+		warns bool
+	}{
+		{key: "$twin.tags.site"},
+		{key: "$twin.tags.parentDeviceId"},
+		{key: "CONCAT($twin.tags.site, deviceId)", warns: true},
+		{key: "CONCAT($twin.tags.site, moduleId)", warns: true},
+		{key: "CONCAT($twin.tags.site, IoTHub.ConnectionDeviceId)", warns: true},
+		{key: "CONCAT($twin.tags.site, line)", warns: true},
+	} {
+		got := strings.Join(Warnings(alarm.Rule{When: "t > 1", Key: c.key}, nil), "\n")
+		if strings.Contains(got, "combines the twin") != c.warns {
+			t.Errorf("%s: the warnings are %q", c.key, got)
+		}
+	}
+}

@@ -2,7 +2,6 @@ package conditions
 
 import (
 	"bytes"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -80,10 +79,11 @@ func (e *Evaluator) ApplyTwin(number int32, c *TwinChange) {
 
 // readsOnlyTwin reports whether the twin alone gives the value of an expression, which may be nil.
 func readsOnlyTwin(x *expression) bool {
-	return x != nil && x.Query.ReadsTwin() && !x.ReadsMessage("") && !senderID.MatchString(x.text)
+	if x == nil {
+		return false
+	}
+	return x.Query.ReadsTwin() && !x.ReadsMessage("") && !x.ReadsSenderID()
 }
-
-var senderID = regexp.MustCompile(`(?i)(device|module)Id`)
 
 // EndVacantKeys ends an alarm if its key comes from the twin, and no selected device has that key.
 // No message could clear such an alarm. eachSender must visit all twins.

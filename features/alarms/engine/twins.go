@@ -145,6 +145,7 @@ func (t *term) followTwins(ctx context.Context, f *feed) error {
 }
 
 // endVacantKeys ends the alarms of the keys that all devices have left, if the view has every twin.
+// It must also run when no twin has changed, because one pass ends only the alarms that fit into one commit.
 func (t *term) endVacantKeys() {
 	w, f, began := &t.twins, t.feeds[0], t.now()
 	if began < w.sweepAt || !w.active() || !w.view.Ready() || w.failure != nil || w.view.Problem() != "" {
