@@ -50,7 +50,7 @@ func (t *Tracker) Cover(topic string, occasional map[*Rule]bool) {
 			continue
 		}
 		if tables[key] == nil {
-			tables[key] = cmp.Or(s.coverage[key], &coverageTable{devices: r.belongsToDevices()})
+			tables[key] = cmp.Or(s.coverage[key], &coverageTable{devices: r.WatchesDevices()})
 			tables[key].rules = nil
 		}
 		table := tables[key]

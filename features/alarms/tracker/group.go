@@ -9,12 +9,8 @@ import (
 // A nil Members stands for all alarms, including those that belong to no device.
 type Members func(deviceID string, raised time.Time) bool
 
-// belongsToDevices reports whether each alarm of the rule depends on one device alone. The other rules
-// read topics, or combine the messages of several devices.
-func (r *Rule) belongsToDevices() bool { return r.perDevice && r.ReadsDevices() }
-
 // covers reports whether a rule can have alarms of the group.
-func (m Members) covers(r *Rule) bool { return m == nil || r.belongsToDevices() }
+func (m Members) covers(r *Rule) bool { return m == nil || r.WatchesDevices() }
 
 // has reports whether the alarm of an entry belongs to the group. A cleared alarm outlives its device.
 func (m Members) has(e *entry) bool {
@@ -28,7 +24,7 @@ func (m Members) hasTimer(e *entry) bool {
 
 // origin returns the value of alarm.Event.Origin for the entry's newest alarm.
 func (e *entry) origin() int64 {
-	if len(e.raises) == 0 || !e.rule.belongsToDevices() {
+	if len(e.raises) == 0 || !e.rule.WatchesDevices() {
 		return 0
 	}
 	return e.raises[len(e.raises)-1].Time().UnixMilli()

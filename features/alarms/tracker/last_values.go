@@ -96,7 +96,7 @@ func (s *source) tableOf(r *Rule) *LastValues {
 	if i := slices.IndexFunc(s.lastValues, func(table *LastValues) bool { return table.id == id }); i >= 0 {
 		return s.lastValues[i]
 	}
-	table := &LastValues{id: id, devices: r.belongsToDevices(), keys: map[string]*keyValues{}}
+	table := &LastValues{id: id, devices: r.WatchesDevices(), keys: map[string]*keyValues{}}
 	s.lastValues = append(s.lastValues, table)
 	return table
 }

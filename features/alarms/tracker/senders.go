@@ -73,7 +73,7 @@ func (t *Tracker) joinSenders(r *Rule) {
 		at := slices.IndexFunc(r.source.senders, func(s *Senders) bool { return s.id == id })
 		if at < 0 {
 			at = len(r.source.senders)
-			r.source.senders = append(r.source.senders, &Senders{id: id, devices: r.belongsToDevices(), noData: r.noData, forgotten: windows.Unset, index: map[string]int{}})
+			r.source.senders = append(r.source.senders, &Senders{id: id, devices: r.WatchesDevices(), noData: r.noData, forgotten: windows.Unset, index: map[string]int{}})
 		}
 		r.senders = r.source.senders[at]
 		r.senders.rules = append(r.senders.rules, r)
