@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+
+	"github.com/gemello/gemello/internal/warning"
 )
 
 // FramesType is the media type of an export with progress reports. Each frame is one byte for its
@@ -26,7 +28,7 @@ type Status struct {
 	Complete bool    `json:"complete,omitempty"`
 	// Rows, Warnings and Summary describe the complete file. The route defines the form of Summary.
 	Rows     int64           `json:"rows,omitempty"`
-	Warnings []Warning       `json:"warnings,omitempty"`
+	Warnings []warning.Coded `json:"warnings,omitempty"`
 	Summary  json.RawMessage `json:"summary,omitempty"`
 	// Error and ErrorCode are the message and the code that an error response would have had.
 	Error     string `json:"error,omitempty"`

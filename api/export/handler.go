@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/internal/topicname"
 	"github.com/gemello/gemello/internal/users"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/sinks/encode"
 )
 
@@ -43,7 +44,7 @@ type Request struct {
 	Device   string // with Devices: the only device to export; "" selects all
 	// Newest leaves out the rows that are replaced or withdrawn. The rows of windows then go by their window's time.
 	Newest bool
-	Warn   func(Warning) // may be nil
+	Warn   func(warning.Coded) // may be nil
 	// MayReadDevices says that the user may read telemetry. A topic pattern that matches Devices is not enough.
 	MayReadDevices bool
 	// Progress is called with the share of the work that is done. An error ends the export.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/sinks/encode"
 )
 
@@ -89,10 +90,10 @@ func (w *Response) Framed() bool { return w.framed }
 
 // Warn adds a warning, unless the response already has it. A client without frames receives only the
 // warnings that were added before the header was sent.
-func (w *Response) Warn(warning Warning) { w.warnings.add(warning) }
+func (w *Response) Warn(coded warning.Coded) { w.warnings.add(coded) }
 
 // Warnings returns the warnings so far. The result is never nil.
-func (w *Response) Warnings() []Warning { return w.warnings.first(maxWarnings) }
+func (w *Response) Warnings() []warning.Coded { return w.warnings.first(maxWarnings) }
 
 // abortWhenDone makes writes fail once ctx ends, including a write that waits for a stalled client.
 // Otherwise such a client would delay the node's shutdown, and keep the download of a deleted user

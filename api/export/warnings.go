@@ -8,6 +8,7 @@ import (
 	"unicode/utf16"
 
 	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/internal/warning"
 )
 
 // HeaderWarnings is the response header that has the warnings as a JSON array.
@@ -25,19 +26,13 @@ const (
 	moreWarnings = "more"
 )
 
-// Warning says why a result may be incomplete, or may not be what the user meant.
-type Warning struct {
-	Code    string `json:"code"`
-	Message string `json:"message"`
-}
-
 // warnings is a bounded list without repeats.
 type warnings struct {
-	list    []Warning
+	list    []warning.Coded
 	dropped int
 }
 
-func (l *warnings) add(w Warning) {
+func (l *warnings) add(w warning.Coded) {
 	if len(w.Message) > maxWarningText {
 		w.Message = strings.ToValidUTF8(w.Message[:maxWarningText], "") + "…"
 	}
@@ -51,10 +46,10 @@ func (l *warnings) add(w Warning) {
 }
 
 // first returns up to n warnings, followed by a warning that counts the others if there are any.
-func (l *warnings) first(n int) []Warning {
-	list := append([]Warning{}, l.list[:min(n, len(l.list))]...)
+func (l *warnings) first(n int) []warning.Coded {
+	list := append([]warning.Coded{}, l.list[:min(n, len(l.list))]...)
 	if more := len(l.list) - len(list) + l.dropped; more > 0 {
-		list = append(list, Warning{moreWarnings, fmt.Sprintf("further warnings that are not shown: %d", more)})
+		list = append(list, warning.Coded{Code: moreWarnings, Message: fmt.Sprintf("further warnings that are not shown: %d", more)})
 	}
 	return list
 }
@@ -75,7 +70,7 @@ func (l *warnings) header() string {
 func SetWarnings(h http.Header, code string, messages []string) {
 	var l warnings
 	for _, message := range messages {
-		l.add(Warning{code, message})
+		l.add(warning.Coded{Code: code, Message: message})
 	}
 	if text := l.header(); text != "" {
 		h.Set(HeaderWarnings, text)

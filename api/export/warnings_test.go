@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/gemello/gemello/internal/warning"
 )
 
 func TestWarningsAreBoundedAndNoneIsDroppedSilently(t *testing.T) {
@@ -14,7 +16,7 @@ func TestWarningsAreBoundedAndNoneIsDroppedSilently(t *testing.T) {
 	}
 	const count = maxWarnings + 20
 	for i := range count {
-		w := Warning{"skippedFile", fmt.Sprintf("größe-😀\n%d", i)}
+		w := warning.Coded{Code: "skippedFile", Message: fmt.Sprintf("größe-😀\n%d", i)}
 		if l.add(w); i < maxWarnings {
 			l.add(w)
 		}
@@ -24,7 +26,7 @@ func TestWarningsAreBoundedAndNoneIsDroppedSilently(t *testing.T) {
 	}
 
 	header := l.header()
-	var sent []Warning
+	var sent []warning.Coded
 	if err := json.Unmarshal([]byte(header), &sent); err != nil || len(header) > maxHeader || strings.ContainsFunc(header, func(r rune) bool { return r < ' ' || r > '~' }) {
 		t.Fatalf("the header is %q (%v)", header, err)
 	}

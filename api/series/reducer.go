@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/sinks/rows"
 	"github.com/gemello/gemello/windows/rowid/newest"
 )
@@ -36,8 +37,8 @@ type Result struct {
 	Revisions    int64 `json:"revisions"`    // rows in the range that are early or corrected results
 	Unreadable   int64 `json:"unreadable"`   // records that are not JSON objects, or have no time
 
-	Replaced int64            `json:"replaced"` // rows in the range that were left out, because they are replaced or withdrawn
-	Warnings []newest.Warning `json:"warnings,omitempty"`
+	Replaced int64           `json:"replaced"` // rows in the range that were left out, because they are replaced or withdrawn
+	Warnings []warning.Coded `json:"warnings,omitempty"`
 
 	Step  int64   `json:"step"` // length of an interval in milliseconds
 	All   []Point `json:"all"`  // of all rows in the range

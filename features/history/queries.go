@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/features/history/topics"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/pastsql"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
@@ -49,7 +50,7 @@ func openQueries(p *hub.Parts, stored reader.Hiding, histories *topics.Registry,
 		Keeps: func(ctx context.Context, source string) (pastsql.Kept, error) {
 			return keeps(ctx, p, histories, source)
 		},
-		Stale: func(f history.Filter, s *history.Snapshot) []history.Warning {
+		Stale: func(f history.Filter, s *history.Snapshot) []warning.Coded {
 			if p.Types == nil {
 				return nil
 			}

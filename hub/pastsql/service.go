@@ -7,7 +7,7 @@ import (
 
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/internal/users"
-	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/sql/syntax"
@@ -103,7 +103,7 @@ type Request struct {
 	AllVersions bool
 	Row         func(row []byte) error
 	Values      func(row []windows.Value) error
-	Warn        func(history.Warning)
+	Warn        func(warning.Coded)
 	Progress    func(past.Progress)
 	// WholeWindows is [past.Options.WholeWindows].
 	WholeWindows bool

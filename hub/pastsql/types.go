@@ -3,6 +3,7 @@ package pastsql
 import (
 	"context"
 
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql/past"
 )
@@ -13,7 +14,7 @@ type Types interface {
 	// the row's time, with the present type and twin of its sender. Its result is valid until its next call.
 	NewReader(ctx context.Context) (func(*history.Row) (Typed, error), error)
 	// Warnings names the types that would read some messages of a snapshot of the devices in another way.
-	Warnings(f history.Filter, s *history.Snapshot) []history.Warning
+	Warnings(f history.Filter, s *history.Snapshot) []warning.Coded
 	// Outdated serves as [past.Options.Outdated].
 	Outdated(ctx context.Context, o past.Options, f history.Filter, pipeline string, reads func(field string) bool) ([]history.Loss, error)
 }

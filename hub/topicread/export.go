@@ -13,7 +13,6 @@ import (
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks/export"
 	"github.com/gemello/gemello/sinks/rows"
-	"github.com/gemello/gemello/windows/rowid/newest"
 )
 
 // Exporter exports the topics that Reader may read.
@@ -24,10 +23,11 @@ type Exporter struct {
 
 // Export implements exportapi.Exporter.
 func (e Exporter) Export(ctx context.Context, r exportapi.Request, w io.Writer) (int64, error) {
-	request := export.Request{Topic: r.Topic, Format: r.Format, Columns: e.Columns(r.Topic), From: r.From, To: r.To, Progress: r.Progress, Newest: r.Newest}
-	if r.Warn != nil {
-		request.Warn = func(w newest.Warning) { r.Warn(exportapi.Warning(w)) }
+	request := export.Request{
+		Topic: r.Topic, Format: r.Format, Columns: e.Columns(r.Topic), From: r.From, To: r.To,
+		Progress: r.Progress, Newest: r.Newest, Warn: r.Warn,
 	}
+
 	switch err := e.Topics.Find(ctx, r.Topic); {
 	case r.Topic == exportapi.Devices && (r.Device != "" || errors.Is(err, device.ErrNoObject)):
 		if !r.MayReadDevices {

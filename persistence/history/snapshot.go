@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/windows/rowid/newest"
 )
 
@@ -62,9 +63,9 @@ type Snapshot struct {
 	// Parts are in ascending order of [PartInfo.MinTime]. Their time ranges may overlap.
 	Parts []Part
 	// Warnings say which parts of the requested range the snapshot does not cover.
-	Warnings []Warning
+	Warnings []warning.Coded
 	// Findings returns the warnings about the rows that the scans have read. It may be nil.
-	Findings func() []Warning
+	Findings func() []warning.Coded
 	// Imports describes the imports of the rows. The caller must not change it.
 	Imports Imports
 	// Labeled says that a filter with a Table has met rows with a label, even if it selects none of them.
@@ -107,12 +108,6 @@ type PartInfo struct {
 	InLog bool
 	// Imported is when the rows were imported, or 0 if they came through the log.
 	Imported int64
-}
-
-// Warning says why an answer may be incomplete.
-type Warning struct {
-	Code    string `json:"code"`
-	Message string `json:"message"`
 }
 
 // The codes of warnings.

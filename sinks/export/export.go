@@ -5,6 +5,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks/encode"
 	"github.com/gemello/gemello/sinks/rows"
@@ -22,7 +23,7 @@ type Request struct {
 	// window's time.
 	Newest bool
 	// Warn gets the warnings about the versions of rows. It may be nil.
-	Warn func(newest.Warning)
+	Warn func(warning.Coded)
 	// Messages says that Topic is the device log, of which only the device messages are exported.
 	Messages bool
 	Device   string // with Messages: the only device to export; "" selects all

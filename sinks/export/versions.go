@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/windows/rowid/newest"
 )
@@ -62,7 +63,7 @@ func (e *exporter) warnOfReplaced(ctx context.Context, spans map[int32]span) err
 		return err
 	}
 	if index.Hidden > 0 {
-		e.warn(newest.Warning{Code: "replacedRows", Message: fmt.Sprintf(
+		e.warn(warning.Coded{Code: "replacedRows", Message: fmt.Sprintf(
 			"the export includes rows that were replaced or withdrawn (%d in all), so a window can count more than once; to leave them out, use --newest", index.Hidden)})
 	}
 	index.Moved, index.Presumed = 0, 0 // the export has those rows
@@ -70,7 +71,7 @@ func (e *exporter) warnOfReplaced(ctx context.Context, spans map[int32]span) err
 	return nil
 }
 
-func (e *exporter) warn(warnings ...newest.Warning) {
+func (e *exporter) warn(warnings ...warning.Coded) {
 	for _, w := range warnings {
 		if e.Warn != nil {
 			e.Warn(w)

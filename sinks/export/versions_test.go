@@ -7,12 +7,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks/encode"
 	"github.com/gemello/gemello/sinks/sinktest"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/rowid"
-	"github.com/gemello/gemello/windows/rowid/newest"
 )
 
 func TestExportOfVersions(t *testing.T) {
@@ -35,7 +35,7 @@ func TestExportOfVersions(t *testing.T) {
 		"n 8":                      {Newest: true, To: second(3)},
 	} {
 		var out, warned bytes.Buffer
-		r.Topic, r.Format, r.Warn = env.Topic, encode.CSV, func(w newest.Warning) { warned.WriteString(w.Code) }
+		r.Topic, r.Format, r.Warn = env.Topic, encode.CSV, func(w warning.Coded) { warned.WriteString(w.Code) }
 		_, err := Write(t.Context(), env.Log, r, &out)
 		if got := strings.Join(strings.Fields(out.String()+warned.String()), " "); got != "\uFEFF"+want || err != nil {
 			t.Errorf("got %q, %v; want %q", got, err, want)
@@ -52,7 +52,7 @@ func TestAnExportWarnsOfADayOnItsEdge(t *testing.T) {
 		{Newest: true, To: end}: "windowEdge", {Newest: true, From: end}: "windowEdge", {To: end}: "windowEdge", {Newest: true, To: end.Add(time.Second)}: "",
 	} {
 		got := ""
-		r.Topic, r.Format, r.Warn = env.Topic, encode.CSV, func(w newest.Warning) { got += w.Code }
+		r.Topic, r.Format, r.Warn = env.Topic, encode.CSV, func(w warning.Coded) { got += w.Code }
 		if _, err := Write(t.Context(), env.Log, *r, new(bytes.Buffer)); got != want || err != nil {
 			t.Errorf("%+v: got %q, %v; want %q", r, got, err, want)
 		}

@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"github.com/gemello/gemello/internal/spelling"
-	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/syntax"
 )
@@ -42,7 +42,7 @@ func (s *seenFields) note(fields []sql.PayloadField, env *sql.Env, first bool) [
 }
 
 // warnings names the fields that had no value in any record.
-func (s *seenFields) warnings(leaves []*sql.Query) (warnings []history.Warning) {
+func (s *seenFields) warnings(leaves []*sql.Query) (warnings []warning.Coded) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var texts []string
@@ -54,7 +54,7 @@ func (s *seenFields) warnings(leaves []*sql.Query) (warnings []history.Warning) 
 		}
 	}
 	for _, text := range texts[:min(len(texts), maxAbsentFields)] {
-		warnings = append(warnings, history.Warning{Code: QueryWarning, Message: text})
+		warnings = append(warnings, warning.Coded{Code: QueryWarning, Message: text})
 	}
 	return warnings
 }

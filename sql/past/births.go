@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/payload"
@@ -112,8 +113,8 @@ func (w *worker) birthOf(scope sparkplug.Scope) *sparkplug.Birth {
 }
 
 // unnamedWarning is the warning about metrics whose alias no birth of the range defines.
-func unnamedWarning(count int) history.Warning {
-	return history.Warning{Code: QueryWarning, Message: fmt.Sprintf(
+func unnamedWarning(count int) warning.Coded {
+	return warning.Coded{Code: QueryWarning, Message: fmt.Sprintf(
 		"The time range has no Sparkplug birth message for some aliases (%d in all), so the names of those metrics are numbers. "+
 			"Begin the range before the edge node last connected, and select the rows with WHERE.", count)}
 }

@@ -3,6 +3,7 @@ package past
 import (
 	"slices"
 
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
@@ -53,6 +54,6 @@ func within(from, to int64, p sql.Period) (int64, int64) {
 func (q *Query) warnOfRange(o *Options) {
 	e := sql.EarliestOf(q.Plans)
 	if start := max(e.Arrival, e.Measured); q.ReadsClock && o.Warn != nil && start > 0 && (start+windows.Minute).Millis() < o.From {
-		o.Warn(history.Warning{Code: QueryWarning, Message: "WHERE asks for records from before the time range, and the query does not read them; choose a longer range"})
+		o.Warn(warning.Coded{Code: QueryWarning, Message: "WHERE asks for records from before the time range, and the query does not read them; choose a longer range"})
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/syntax"
@@ -48,7 +49,7 @@ type Memo struct {
 	Settled int64
 
 	periods  []*period
-	warnings []history.Warning   // of the previous run's snapshot
+	warnings []warning.Coded     // of the previous run's snapshot
 	seen     map[syntax.Pos]bool // seenFields.at, of all runs that have added to the periods
 	doubted  bool
 	complete bool
@@ -94,7 +95,7 @@ type refresh struct {
 	memo *Memo
 	// The filter and the warnings of the snapshot of the devices for the whole range.
 	filter   history.Filter
-	warnings []history.Warning
+	warnings []warning.Coded
 
 	run       *run    // nil until plan is called
 	whole     []*part // of that snapshot, in order

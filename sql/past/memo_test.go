@@ -12,6 +12,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/dev/soak"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/persistence/history/historytest"
 )
@@ -23,7 +24,7 @@ type livePast struct {
 	rows     []history.Row
 	measured []int64 // by row
 	noFiles  bool
-	warnings []history.Warning
+	warnings []warning.Coded
 	broken   history.Period // a file with a message of this period cannot be read
 	random   *rand.Rand
 }
@@ -131,7 +132,7 @@ func (r *refresher) refresh(from, to int64) (got outcome) {
 		got.rows = append(got.rows, string(row))
 		return nil
 	}
-	o.Warn = func(w history.Warning) { got.warnings = append(got.warnings, w) }
+	o.Warn = func(w warning.Coded) { got.warnings = append(got.warnings, w) }
 	got.stats, got.err = r.query.Refresh(r.t.Context(), o, &r.memo)
 	return got
 }
@@ -275,7 +276,7 @@ func TestAMemoNoticesChangesOfThePast(t *testing.T) {
 	past.noFiles = true
 	r.memo.Doubt()
 	check("only the log", 1000)
-	past.rows, past.measured, past.warnings = past.rows[50:], past.measured[50:], []history.Warning{{Code: history.BeginsLater}}
+	past.rows, past.measured, past.warnings = past.rows[50:], past.measured[50:], []warning.Coded{{Code: history.BeginsLater}}
 	check("the log has deleted records", 1000)
 }
 

@@ -7,6 +7,7 @@ import (
 	"runtime"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql/execution"
 	"github.com/gemello/gemello/windows"
@@ -73,7 +74,7 @@ type Options struct {
 	Values func(row []windows.Value) error
 	// Warn receives the warnings about the text and the range before the first row, and those about
 	// skipped files, fields without a value and bad records later. It may be nil.
-	Warn func(history.Warning)
+	Warn func(warning.Coded)
 	// Progress is called after each part, and ten times a second while Run waits for a part. It may be nil.
 	Progress func(Progress)
 

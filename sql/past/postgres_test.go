@@ -15,6 +15,7 @@ import (
 
 	"github.com/gemello/gemello/internal/dev/pgserver/pgtest"
 	"github.com/gemello/gemello/internal/dev/soak"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/persistence/history/historytest"
 	"github.com/gemello/gemello/sql"
@@ -133,7 +134,7 @@ func runPostgresDialect(t *testing.T, f sameData, text string, session *sql.Post
 	}
 	_, err = q.Run(t.Context(), Options{
 		Reader: f.reader, To: math.MaxInt64, Measured: true,
-		Warn: func(w history.Warning) {
+		Warn: func(w warning.Coded) {
 			if w.Code == BadRecords {
 				t.Errorf("%s: %s", text, w.Message)
 			}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql/logrecord"
 )
@@ -23,11 +24,11 @@ func TestRecordsComeInTheOrderOfArrival(t *testing.T) {
 	}
 	random.Shuffle(2000, func(i, j int) { rows[i], rows[j] = rows[j], rows[i] }) // so that parts overlap
 	reader, dir := readerOf(rows, 400), t.TempDir()
-	reader.Warnings = []history.Warning{{Code: history.Gap}}
+	reader.Warnings = []warning.Coded{{Code: history.Gap}}
 	var got []string
-	var warnings []history.Warning
+	var warnings []warning.Coded
 	o := Options{Reader: reader, From: t0, To: t0 + 2999_000, MaxMemory: 64 << 10, ScratchDir: dir, MaxDisk: 1 << 30}
-	o.Warn = func(w history.Warning) { warnings = append(warnings, w) }
+	o.Warn = func(w warning.Coded) { warnings = append(warnings, w) }
 	err := Records(t.Context(), history.Devices, history.Module|history.Properties|history.Body, o, func(p int32, r *logrecord.Record) error {
 		got = append(got, fmt.Sprintf("%d %d %d %s %s %s %s", r.Arrival.Time().UnixMilli(), p, r.Offset, r.Key, r.Header(device.HeaderModule), r.Header(device.HeaderBag), r.Value))
 		return nil

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/execution"
@@ -188,7 +189,7 @@ func (r *replay) doubt(d Doubt) {
 func (r *run) finishReplay(ctx context.Context, snapshots []*history.Snapshot, parts []*part) error {
 	replay, lostFile := r.o.replay, false
 	for i, snapshot := range snapshots {
-		if slices.ContainsFunc(snapshot.Warnings, func(w history.Warning) bool { return w.Code == newest.PresumedRevisions }) {
+		if slices.ContainsFunc(snapshot.Warnings, func(w warning.Coded) bool { return w.Code == newest.PresumedRevisions }) {
 			replay.Remarks.Add(&remark.Event{Kind: remark.PresumedRevision, Text: "an earlier record of " + r.q.Sources[i] + " was left out"})
 		}
 		if snapshot.Losses == nil {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/persistence/history/historytest"
 )
@@ -26,7 +27,7 @@ func message(device string, seconds int64, body string) history.Row {
 // outcome is all that a run has produced.
 type outcome struct {
 	rows     []string
-	warnings []history.Warning
+	warnings []warning.Coded
 	stats    Stats
 	err      error
 }
@@ -53,7 +54,7 @@ func runCompiled(ctx context.Context, q *Query, o Options) (out outcome) {
 			return nil
 		}
 	}
-	o.Warn = func(w history.Warning) { out.warnings = append(out.warnings, w) }
+	o.Warn = func(w warning.Coded) { out.warnings = append(out.warnings, w) }
 	out.stats, out.err = q.Run(ctx, o)
 	return out
 }

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/execution"
@@ -240,7 +241,7 @@ func (r *run) checkFunctions() error {
 	return nil
 }
 
-func (r *run) warn(w history.Warning) {
+func (r *run) warn(w warning.Coded) {
 	if r.o.Warn != nil {
 		r.o.Warn(w)
 	}
@@ -268,7 +269,7 @@ func (r *run) warnOfText() {
 		}
 	}
 	for _, text := range texts {
-		r.warn(history.Warning{Code: QueryWarning, Message: text})
+		r.warn(warning.Coded{Code: QueryWarning, Message: text})
 	}
 }
 

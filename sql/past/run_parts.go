@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/windows"
 )
@@ -47,7 +48,7 @@ func (r *run) execute(parts []*part) (err error) {
 		r.o.replay.Remarks.Merge(g.rejects.remarks)
 	}
 	for _, line := range g.rejects.lines(r.q.payload) {
-		r.warn(history.Warning{Code: BadRecords, Message: line})
+		r.warn(warning.Coded{Code: BadRecords, Message: line})
 	}
 	if r.unnamed > 0 {
 		r.warn(unnamedWarning(r.unnamed))
@@ -144,7 +145,7 @@ func (r *run) await(p *part) error {
 	}
 	if !r.skipped[damaged.Name] {
 		r.skipped[damaged.Name] = true
-		r.warn(history.Warning{Code: history.SkippedFile, Message: fmt.Sprintf("The result lacks some or all records of a file: %v.", damaged)})
+		r.warn(warning.Coded{Code: history.SkippedFile, Message: fmt.Sprintf("The result lacks some or all records of a file: %v.", damaged)})
 	}
 	return nil
 }

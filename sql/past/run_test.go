@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/persistence/history/historytest"
 	"github.com/gemello/gemello/sql"
@@ -142,7 +143,7 @@ func TestFunctionsAndReferenceData(t *testing.T) {
 func TestDamagedFiles(t *testing.T) {
 	reader := readerOf(readings(), 1)
 	damage := &history.FileError{Name: "a.parquet", Err: fs.ErrNotExist}
-	reader.Damaged, reader.Warnings = map[int]error{1: damage, 2: damage}, []history.Warning{{Code: history.Gap}}
+	reader.Damaged, reader.Warnings = map[int]error{1: damage, 2: damage}, []warning.Coded{{Code: history.Gap}}
 	for query, want := range map[string]string{"SELECT COUNT(*) FROM devices": `{"count":3}`, "SELECT t FROM devices": `{"t":20} {"t":24} {"t":22.5}`} {
 		if got := runQuery(t, query, Options{Reader: reader}); !errors.Is(got.err, damage) {
 			t.Errorf("%s: %+v", query, got)

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/relation"
@@ -55,7 +56,7 @@ type stagedRun struct {
 
 	stats    Stats
 	rejects  rejects
-	warned   []history.Warning
+	warned   []warning.Coded
 	progress map[*sql.Stage]Progress
 }
 
@@ -84,7 +85,7 @@ func (q *Query) runStages(ctx context.Context, o Options) (Stats, error) {
 	}
 	if err == nil {
 		for _, line := range s.rejects.lines(q.payload) {
-			s.warn(history.Warning{Code: BadRecords, Message: line})
+			s.warn(warning.Coded{Code: BadRecords, Message: line})
 		}
 	}
 	return s.stats, err
@@ -193,7 +194,7 @@ func (s *stagedRun) fill(stage *sql.Stage, a allowance, host relation.Host) (err
 			return err
 		}
 		if asked := stage.Fill; (asked.Start > windows.MinTick && asked.Start+windows.Minute < plan.Start) || asked.Start > plan.Stop {
-			s.warn(history.Warning{Code: QueryWarning, Message: "time_bucket_gapfill fills only the gaps within the time range; to fill the others, choose a longer range"})
+			s.warn(warning.Coded{Code: QueryWarning, Message: "time_bucket_gapfill fills only the gaps within the time range; to fill the others, choose a longer range"})
 		}
 	}
 	fill := relation.NewFill(plan, stage.Width(), host)
@@ -228,7 +229,7 @@ func (s *stagedRun) reject(e remark.Event) {
 }
 
 // warn passes a warning on, unless another stage has had the same.
-func (s *stagedRun) warn(w history.Warning) {
+func (s *stagedRun) warn(w warning.Coded) {
 	if s.o.Warn != nil && !slices.Contains(s.warned, w) {
 		s.warned = append(s.warned, w)
 		s.o.Warn(w)

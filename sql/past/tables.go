@@ -3,6 +3,7 @@ package past
 import (
 	"slices"
 
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/persistence/history/table"
 	"github.com/gemello/gemello/sql"
@@ -38,7 +39,7 @@ func (r *run) open(source string, f history.Filter, measured history.Period) (s 
 	}
 	byWindow = t.Labeled && !o.Windows.IsZero()
 	if byWindow && r.o.replay == nil && (r.dayEndsAt(r.o.From, source, o) || r.dayEndsAt(r.o.To, source, o)) {
-		r.warn(history.Warning{Code: QueryWarning, Message: newest.EdgeWarning(source).Message + ", or select by a column with the window's start"})
+		r.warn(warning.Coded{Code: QueryWarning, Message: newest.EdgeWarning(source).Message + ", or select by a column with the window's start"})
 	}
 	return t.Snapshot, byWindow, nil
 }

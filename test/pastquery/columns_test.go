@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/features/history/rowfile"
 	"github.com/gemello/gemello/features/history/shred"
 	"github.com/gemello/gemello/internal/dev/soak"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql/past"
 )
@@ -106,7 +107,7 @@ func (p countedPage) Row(i int, columns history.Columns, r *history.Row) error {
 func answer(t testing.TB, q *past.Query, o past.Options) (lines []string) {
 	o.Twin = twinOf
 	o.Row = func(row []byte) error { lines = append(lines, string(row)); return nil }
-	o.Warn = func(w history.Warning) { lines = append(lines, "warning: "+w.Message) }
+	o.Warn = func(w warning.Coded) { lines = append(lines, "warning: "+w.Message) }
 	stats, err := q.Run(t.Context(), o)
 	if q.Outputs[0].Top < 100 { // such a query stops while its workers are anywhere
 		stats.Records = 0

@@ -17,6 +17,7 @@ import (
 	"github.com/gemello/gemello/features/history/rowfile"
 	"github.com/gemello/gemello/features/history/shred"
 	"github.com/gemello/gemello/features/postgres/values"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/past"
@@ -111,7 +112,7 @@ func (table *typedTable) ask(t *testing.T, text, zone string) (rows [][]string, 
 	var encoder values.Encoder
 	encoder.Zone, _ = timezone.Find(zone)
 	o := past.Options{Reader: &table.files, To: math.MaxInt64, Measured: true}
-	o.Warn = func(w history.Warning) { notices = append(notices, w.Message) }
+	o.Warn = func(w warning.Coded) { notices = append(notices, w.Message) }
 	o.Values = func(row []windows.Value) error {
 		cells := slices.Repeat([]string{"NULL"}, len(row))
 		for i := range row {

@@ -8,7 +8,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/trial"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/pastsql"
-	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/sql/pipeline"
@@ -65,7 +65,7 @@ func (r *rig) runInParts(q *past.Query, size int) result {
 	o := place.Options(q.ReadsTwin)
 	o.From, o.To = start.UnixMilli(), start.AddDate(0, 0, 1).UnixMilli()
 	o.Workers, o.Pace = size, nil
-	o.Warn = func(w history.Warning) { out.warnings = append(out.warnings, w.Message) }
+	o.Warn = func(w warning.Coded) { out.warnings = append(out.warnings, w.Message) }
 	o.Row = func(row []byte) error {
 		out.rows = append(out.rows, string(row))
 		return nil

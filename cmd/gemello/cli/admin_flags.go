@@ -19,6 +19,7 @@ import (
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/printable"
 	"github.com/gemello/gemello/internal/textfile"
+	"github.com/gemello/gemello/internal/warning"
 )
 
 // AdminFlags are the flags of every command that talks to a node.
@@ -163,7 +164,7 @@ func (f *AdminFlags) PrintRaw(raw json.RawMessage) error {
 // noteResponse keeps the log positions of a response, and prints its warnings about a change.
 func (f *AdminFlags) noteResponse(h http.Header) {
 	f.positions.note(h)
-	var warnings []export.Warning
+	var warnings []warning.Coded
 	_ = json.Unmarshal([]byte(h.Get(export.HeaderWarnings)), &warnings) // most responses have no such header
 	if len(warnings) == 0 || (warnings[0].Code != api.TagWarning && warnings[0].Code != export.LostInput) {
 		return

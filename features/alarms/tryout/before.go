@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/latest"
 	"github.com/gemello/gemello/features/alarms/conditions"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/windows"
@@ -47,7 +48,7 @@ func (t *dryRun) startWithValues(ctx context.Context) error {
 	first := windows.TickOf(t.response.To)
 	if t.rule.WatchesSilence() { // the start depends on the first record
 		probe := t.reading
-		probe.Warn = func(w history.Warning) { t.beginsLater = t.beginsLater || w.Code == history.BeginsLater }
+		probe.Warn = func(w warning.Coded) { t.beginsLater = t.beginsLater || w.Code == history.BeginsLater }
 		err := past.Records(ctx, conditions.Source(t.rule), 0, probe, func(_ int32, r *partition.Record) error {
 			first = r.Arrival
 			return errFound
@@ -69,7 +70,7 @@ var errFound = errors.New("the first record was found")
 func (t *dryRun) recall(ctx context.Context) error {
 	before := t.reading
 	before.From, before.To = before.From-min(t.rule.Spans().Remember, maxLookBack).Milliseconds(), before.From
-	before.Warn = func(history.Warning) {} // a history that begins later only means that less is known
+	before.Warn = func(warning.Coded) {} // a history that begins later only means that less is known
 	err := past.Records(ctx, conditions.Source(t.rule), history.Module|history.Properties|history.Body, before, func(number int32, r *partition.Record) error {
 		return t.replay.Prime(number, r)
 	})

@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/users"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql/past"
 )
@@ -31,7 +32,7 @@ type fakePast struct {
 	pastsql.Place
 	*apitest.AdminClient
 	rows     map[string][]history.Row
-	warnings []history.Warning
+	warnings []warning.Coded
 	docs     []device.Document
 	places   int
 	admitted int
@@ -165,7 +166,7 @@ func TestSilenceInThePast(t *testing.T) {
 
 	p.expect(t, `{"silent":"20m"}`, "20 raised never, 25 raised a, 50 cleared a, 50 raised new")
 	p.expect(t, `{"silent":"20m","devices":"tags.site = 'turin'"}`, "50 raised new", "today's twins")
-	p.warnings = []history.Warning{{Code: history.BeginsLater, Message: "the history begins later"}}
+	p.warnings = []warning.Coded{{Code: history.BeginsLater, Message: "the history begins later"}}
 	p.expect(t, `{"silent":"40m"}`, "45 raised a, 45 raised never, 50 cleared a", "the history begins later")
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/features/alarms/replay"
 	"github.com/gemello/gemello/features/alarms/tracker"
 	"github.com/gemello/gemello/hub/pastsql"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/fields"
@@ -57,7 +58,7 @@ func run(ctx context.Context, rule alarm.Rule, span pastsql.Range, place pastsql
 	t := &dryRun{rule: rule, devices: from.Devices, latest: from.Latest, reading: place.Options(compiled.NeedsTwins()), sample: fields.NewSample(pipeline.Payload{})}
 	t.response = Response{From: time.UnixMilli(span.From).UTC(), To: time.UnixMilli(span.To).UTC(), Warnings: []string{}}
 	t.reading.From, t.reading.To = span.From, span.To
-	t.reading.Warn = func(w history.Warning) {
+	t.reading.Warn = func(w warning.Coded) {
 		t.beginsLater = t.beginsLater || w.Code == history.BeginsLater
 		t.warn("%s", w.Message)
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/hub/pastsql"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 )
 
@@ -147,7 +148,7 @@ func (c *series) beginWith(e *earlierStates) {
 		}
 	}
 	if e.from > 0 {
-		c.notes.warn(history.Warning{Code: searchCode, Message: "the search for the states before the range went back only to " +
+		c.notes.warn(warning.Coded{Code: searchCode, Message: "the search for the states before the range went back only to " +
 			time.UnixMilli(e.from).UTC().Format(time.RFC3339) + ", so the timeline lacks older states; to search further, let the query read fewer devices"})
 	}
 }

@@ -5,8 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/gemello/gemello/api/export"
-	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/internal/warning"
 )
 
 // maxWarnings limits the warnings of a query. Those about a cut are always added.
@@ -14,23 +13,23 @@ const maxWarnings = 10
 
 // notes are the members that every kind of result has.
 type notes struct {
-	Truncated bool             `json:"truncated,omitempty"`
-	Warnings  []export.Warning `json:"warnings,omitempty"`
-	Received  time.Time        `json:"received,omitzero"` // the time of the oldest latest value behind the first row
+	Truncated bool            `json:"truncated,omitempty"`
+	Warnings  []warning.Coded `json:"warnings,omitempty"`
+	Received  time.Time       `json:"received,omitzero"` // the time of the oldest latest value behind the first row
 }
 
-func (n *notes) warn(w history.Warning) {
+func (n *notes) warn(w warning.Coded) {
 	if len(n.Warnings) < maxWarnings {
-		n.Warnings = append(n.Warnings, export.Warning(w))
+		n.Warnings = append(n.Warnings, w)
 	}
 }
 
 // cut records that a limit has cut the result.
 func (n *notes) cut(format string, args ...any) {
 	n.Truncated = true
-	n.Warnings = append(n.Warnings, export.Warning{Code: "truncated", Message: fmt.Sprintf(format, args...)})
+	n.Warnings = append(n.Warnings, warning.Coded{Code: "truncated", Message: fmt.Sprintf(format, args...)})
 }
 
 func (n *notes) has(code string) bool {
-	return slices.ContainsFunc(n.Warnings, func(w export.Warning) bool { return w.Code == code })
+	return slices.ContainsFunc(n.Warnings, func(w warning.Coded) bool { return w.Code == code })
 }

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/gemello/gemello/api/export"
 	"github.com/gemello/gemello/device/query"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 )
 
@@ -54,9 +54,9 @@ func (p *presentState) notes() notes {
 	for i, item := range p.query.Items {
 		names, _ := item.LatestNames()
 		warn := func(code, format string, devices uint64) {
-			w := export.Warning{Code: code, Message: fmt.Sprintf(format, query.LatestPath(names), devices)}
+			w := warning.Coded{Code: code, Message: fmt.Sprintf(format, query.LatestPath(names), devices)}
 			if devices > 0 && !slices.Contains(n.Warnings, w) { // several columns can read one field
-				n.warn(history.Warning(w))
+				n.warn(w)
 			}
 		}
 		warn(history.UnfitValues, "the newest reading of %s is unfit for %d of the devices, so the result uses their last good values", p.unfit[i])

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/api/rest"
-	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/sinks/rows"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/past"
@@ -117,7 +117,7 @@ func (c *series) add(encoded []byte) error {
 	row, err := c.parse(encoded)
 	// Beside a real number, a whole number in a text is probably a name, such as a device's ID.
 	if m := row.numeric; m != nil && (len(row.values) == 0 || slices.Contains(m.Text, '.')) && !c.notes.has(textCode) {
-		c.notes.warn(history.Warning{Code: textCode, Message: "the column " + clip(string(m.Name)) + " has numbers as text, which name lines; to draw them, use CAST(… AS float)"})
+		c.notes.warn(warning.Coded{Code: textCode, Message: "the column " + clip(string(m.Name)) + " has numbers as text, which name lines; to draw them, use CAST(… AS float)"})
 	}
 	for _, m := range row.values {
 		if value, ok := c.valueOf(&m.Value); ok {
@@ -290,7 +290,7 @@ func (c *series) noteLimits(moreRows bool) {
 		c.notes.cut("the chart shows only the last %d points; group by TumblingWindow(second, @bucket) to cover the whole range", maxPoints)
 	}
 	if c.repeated && !c.notes.has(repeatedCode) {
-		c.notes.warn(history.Warning{Code: repeatedCode, Message: "a series has several rows with the same time, and shows the last of them; select the column that tells the rows apart"})
+		c.notes.warn(warning.Coded{Code: repeatedCode, Message: "a series has several rows with the same time, and shows the last of them; select the column that tells the rows apart"})
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 	"github.com/gemello/gemello/features/dashboards/definition"
 	"github.com/gemello/gemello/features/dashboards/results"
 	"github.com/gemello/gemello/hub/pastsql"
-	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/windows"
 )
@@ -102,7 +102,7 @@ func (c *series) keep(earlier *seriesState, from, to int64) {
 
 // warnInUpdate adds only new kinds of warnings. That the newest messages lack a field is no mistake in the
 // query.
-func (c *series) warnInUpdate(w history.Warning) {
+func (c *series) warnInUpdate(w warning.Coded) {
 	if w.Code != past.QueryWarning && !c.notes.has(w.Code) {
 		c.notes.warn(w)
 	}

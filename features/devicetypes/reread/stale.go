@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 )
 
@@ -120,7 +121,7 @@ func (s *Service) Stale(name string) []string {
 }
 
 // Warnings implements [pastsql.Types].
-func (s *Service) Warnings(f history.Filter, snapshot *history.Snapshot) (all []history.Warning) {
+func (s *Service) Warnings(f history.Filter, snapshot *history.Snapshot) (all []warning.Coded) {
 	records := s.records.Get()
 	for _, name := range slices.Sorted(maps.Keys(records)) {
 		r := records[name]
@@ -137,7 +138,7 @@ func (s *Service) Warnings(f history.Filter, snapshot *history.Snapshot) (all []
 				"turn the history on, and run 'gemello type reread %[1]s'", name))
 		}
 		for _, text := range texts {
-			all = append(all, history.Warning{Code: "readOtherwise", Message: text})
+			all = append(all, warning.Coded{Code: "readOtherwise", Message: text})
 		}
 	}
 	return all

@@ -24,6 +24,7 @@ import (
 	"github.com/gemello/gemello/features/history/budget"
 	"github.com/gemello/gemello/features/history/running"
 	"github.com/gemello/gemello/internal/share"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
 )
@@ -118,7 +119,7 @@ type bench struct {
 	admin    *api.Admin
 	service  *Service
 	sources  map[string][]memoryPart
-	warnings []history.Warning
+	warnings []warning.Coded
 	down     error // what Open returns
 	devices  memoryDevices
 	groups   apitest.ListedGroups

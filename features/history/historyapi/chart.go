@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/pastsql"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 )
 
@@ -29,14 +30,14 @@ const (
 const paceChartBytes = 128 << 10
 
 type chartJSON struct {
-	From      string            `json:"from"`
-	To        string            `json:"to"`
-	StepMs    int64             `json:"stepMs"`
-	Messages  int64             `json:"messages"`
-	Fields    []chartFieldJSON  `json:"fields"`
-	Truncated bool              `json:"truncated"`
-	Newest    []chartMessage    `json:"newest"`
-	Warnings  []history.Warning `json:"warnings"`
+	From      string           `json:"from"`
+	To        string           `json:"to"`
+	StepMs    int64            `json:"stepMs"`
+	Messages  int64            `json:"messages"`
+	Fields    []chartFieldJSON `json:"fields"`
+	Truncated bool             `json:"truncated"`
+	Newest    []chartMessage   `json:"newest"`
+	Warnings  []warning.Coded  `json:"warnings"`
 }
 
 type chartMessage struct {
@@ -114,7 +115,7 @@ func (h *handler) readChart(ctx context.Context, r *deviceRequest, points int) (
 	chart := &chartJSON{
 		From: string(pastsql.AppendTime(nil, r.From)), To: string(pastsql.AppendTime(nil, r.To)), StepMs: reducer.step, Messages: count,
 		Fields: reducer.result(), Truncated: reducer.truncated,
-		Newest: []chartMessage{}, Warnings: append([]history.Warning{}, past.warnings()...),
+		Newest: []chartMessage{}, Warnings: append([]warning.Coded{}, past.warnings()...),
 	}
 	for i := newest.added - 1; i >= max(newest.added-newestMessages, 0); i-- {
 		m := preview(newest.slot(i))

@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/latest"
 	"github.com/gemello/gemello/hub/pastsql"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 )
 
@@ -160,7 +161,7 @@ func TestTheNewestMessagesAreShortTexts(t *testing.T) {
 
 func TestAChartSaysWhatItLacks(t *testing.T) {
 	b := newBench(t, damagedPart("lost.parquet", message("d", 20, `{"t":1}`)), memoryPart{rows: []history.Row{message("d", 10, `{"t":2}`)}})
-	b.warnings = []history.Warning{{Code: history.Gap, Message: "a gap"}}
+	b.warnings = []warning.Coded{{Code: history.Gap, Message: "a gap"}}
 	chart := b.chart("")
 	if w := chart.Warnings; valuesOf(chart.Fields) != "t 2" || len(w) != 2 || w[0] != b.warnings[0] || w[1].Code != history.SkippedFile || !strings.Contains(w[1].Message, "lost.parquet") {
 		t.Errorf("the chart is %+v", chart)

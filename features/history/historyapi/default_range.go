@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/gemello/gemello/api/export"
 	"github.com/gemello/gemello/hub/pastsql"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
 )
@@ -38,7 +38,7 @@ func (run *sqlRun) widenRange() {
 	default:
 		return
 	}
-	run.warnings = append(run.warnings, export.Warning{Code: "defaultRange", Message: fmt.Sprintf(
+	run.warnings = append(run.warnings, warning.Coded{Code: "defaultRange", Message: fmt.Sprintf(
 		"%s, but the query has read only the %s since %s; to include earlier records, choose a range, for example with --from 30d",
 		cause, read, pastsql.AppendTime(nil, run.From))})
 }

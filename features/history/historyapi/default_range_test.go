@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gemello/gemello/api/export"
+	"github.com/gemello/gemello/internal/warning"
 )
 
 func TestTimeConditionsWidenTheDefaultRangeOrGetAWarning(t *testing.T) {
@@ -52,7 +52,7 @@ func TestTimeConditionsWidenTheDefaultRangeOrGetAWarning(t *testing.T) {
 	} {
 		for _, more := range []string{"", `,"from":"1d"`} {
 			a := b.answer(expand.Replace(c.query), more)
-			warns := slices.ContainsFunc(a.Warnings, func(w export.Warning) bool { return w.Code == "defaultRange" })
+			warns := slices.ContainsFunc(a.Warnings, func(w warning.Coded) bool { return w.Code == "defaultRange" })
 			if !strings.HasPrefix(a.From, c.from) || warns != c.warns {
 				t.Errorf("%s%s: from %s with the warnings %v", c.query, more, a.From, a.Warnings)
 			}

@@ -90,7 +90,7 @@ func (h *handler) writeMessages(ctx context.Context, r *deviceRequest, format en
 	defer stored.close()
 	warn := func() {
 		for _, warning := range stored.warnings() {
-			w.Warn(export.Warning(warning))
+			w.Warn(warning)
 		}
 	}
 	warn()

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/features/history/reader"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql/past"
 )
@@ -21,7 +22,7 @@ type devicePast struct {
 	h        *handler
 	request  *deviceRequest
 	snapshot *history.Snapshot
-	skipped  []history.Warning // one for each file that was skipped so far
+	skipped  []warning.Coded // one for each file that was skipped so far
 }
 
 // openDevice takes a snapshot with the given columns, and with those that select and order the
@@ -87,7 +88,7 @@ func (p *devicePast) each(ctx context.Context, visit func(*selected) error, prog
 
 // skip reports whether the user has asked to go on after a damaged file, and notes the file.
 func (p *devicePast) skip(damaged *history.FileError) bool {
-	w := history.Warning{Code: history.SkippedFile, Message: "a file was skipped, so messages may be missing: " + damaged.Error()}
+	w := warning.Coded{Code: history.SkippedFile, Message: "a file was skipped, so messages may be missing: " + damaged.Error()}
 	if p.request.skipDamaged && !slices.Contains(p.skipped, w) {
 		p.skipped = append(p.skipped, w)
 	}
@@ -95,6 +96,6 @@ func (p *devicePast) skip(damaged *history.FileError) bool {
 }
 
 // warnings returns the warnings of the snapshot, and those about the files that were skipped so far.
-func (p *devicePast) warnings() []history.Warning {
+func (p *devicePast) warnings() []warning.Coded {
 	return slices.Concat(p.snapshot.Warnings, p.skipped)
 }

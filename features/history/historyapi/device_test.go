@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/internal/users"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 )
 
@@ -110,7 +111,7 @@ func TestBadParametersOfADevicesHistory(t *testing.T) {
 func TestADamagedFileIsNamedAndNeverSkippedSilently(t *testing.T) {
 	// The first part fills several buffers, so the response has begun when the second part fails.
 	b := newBench(t, memoryPart{rows: readings("d", 3000, 100)}, damagedPart("day/lost.parquet", message("d", 50, `{}`)), memoryPart{rows: readings("d", 1, 10)})
-	b.warnings = []history.Warning{{Code: history.BeginsLater, Message: "the history begins later"}}
+	b.warnings = []warning.Coded{{Code: history.BeginsLater, Message: "the history begins later"}}
 	send := b.serve()
 	get := func(query, accept string) (string, []byte, error) {
 		resp, content, err := send(t.Context(), apitest.Token, "GET", "devices/d/history?"+query, "", accept)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/api/export"
 	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/disk"
 	"github.com/gemello/gemello/persistence/spool"
 	"github.com/gemello/gemello/sinks/encode"
@@ -169,7 +170,7 @@ func (r *result) writeTable(ctx context.Context, w io.Writer) error {
 func (r *result) writeJSON(ctx context.Context, summary Summary) error {
 	head := rest.Marshal(struct {
 		Summary
-		Warnings []export.Warning `json:"warnings"`
+		Warnings []warning.Coded `json:"warnings"`
 	}{summary, r.w.Warnings()})
 	_, _ = r.out.Write(head[:len(head)-1])
 	_, _ = r.out.WriteString(`,"rows":[`)

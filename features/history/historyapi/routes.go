@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/features/history/running"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/users"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
 )
@@ -52,7 +53,7 @@ type Options struct {
 	// Keeps returns how long a source is kept.
 	Keeps func(ctx context.Context, source string) (pastsql.Kept, error)
 	// Stale returns the warnings about readings that an earlier type has made. It may be nil.
-	Stale func(history.Filter, *history.Snapshot) []history.Warning
+	Stale func(history.Filter, *history.Snapshot) []warning.Coded
 	// Closed reports whether the running hub keeps a further topic to itself. It may be nil.
 	Closed func(hub, topic string) bool
 	// Hub is the name of the hub, with which the names of its internal topics begin.

@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/duration"
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sinks/encode"
 	"github.com/gemello/gemello/sql"
@@ -63,7 +64,7 @@ type sqlRun struct {
 	skipDamaged bool
 	allVersions bool
 	postgres    bool
-	warnings    []export.Warning // about the range
+	warnings    []warning.Coded // about the range
 	*place
 }
 
@@ -178,16 +179,16 @@ func (h *handler) execute(ctx context.Context, run *sqlRun, w *export.Response) 
 	defer cancel(nil)
 	out := newResult(ctx, run, w)
 	defer out.close()
-	for _, warning := range run.warnings {
-		w.Warn(warning)
+	for _, coded := range run.warnings {
+		w.Warn(coded)
 	}
 	wantsAll := run.postgres && run.From == 0 && !pastsql.HasStart(run.query)
 	r := pastsql.Request{
 		Range: run.Range, Limit: run.limit, SkipDamaged: run.skipDamaged, AllVersions: run.allVersions,
 		Row: out.add,
-		Warn: func(warning history.Warning) {
-			if warning.Code != history.BeginsLater || !wantsAll {
-				w.Warn(export.Warning(warning))
+		Warn: func(coded warning.Coded) {
+			if coded.Code != history.BeginsLater || !wantsAll {
+				w.Warn(coded)
 			}
 		},
 		Progress: func(p past.Progress) {
@@ -215,7 +216,7 @@ func (h *handler) execute(ctx context.Context, run *sqlRun, w *export.Response) 
 		summary.By = pastsql.ByMeasured
 	}
 	if stats.Truncated && run.format != formatJSON { // the other formats have no place for the summary
-		w.Warn(export.Warning{Code: "truncated", Message: fmt.Sprintf("the query has more rows than the limit of %d", run.limit)})
+		w.Warn(warning.Coded{Code: "truncated", Message: fmt.Sprintf("the query has more rows than the limit of %d", run.limit)})
 	}
 	if run.format == encode.Parquet { // its encoder needs the query's memory for a row group
 		if err := out.encodeAhead(ctx); err != nil {

@@ -21,6 +21,7 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/users"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 )
 
@@ -45,7 +46,7 @@ func (b *bench) sql(query, more string, header ...string) *httptest.ResponseReco
 type answer struct {
 	Summary
 	Rows     []json.RawMessage
-	Warnings []export.Warning
+	Warnings []warning.Coded
 }
 
 func (b *bench) answer(query, more string) (a answer) {
@@ -62,7 +63,7 @@ func (b *bench) counted(result string) float64 {
 
 func TestAResultInEachFormat(t *testing.T) {
 	b := newBench(t, fleet())
-	b.warnings = []history.Warning{{Code: history.Gap, Message: "a gap"}}
+	b.warnings = []warning.Coded{{Code: history.Gap, Message: "a gap"}}
 	const (
 		first, second = `{"deviceId":"b","hottest":31.5,"n":1}`, `{"deviceId":"a","hottest":22.5,"n":2}`
 		warnings      = `[{"code":"gap","message":"a gap"}]`

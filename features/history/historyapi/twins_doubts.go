@@ -10,6 +10,7 @@ import (
 
 	"github.com/gemello/gemello/device/latest"
 	"github.com/gemello/gemello/device/query"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql/syntax"
 )
@@ -77,7 +78,7 @@ func (all doubts) add(deviceID string, states []byte, paths [][]string) error {
 }
 
 // warnings describes the doubts that concern the most devices, and names the fields of the other doubts.
-func (all doubts) warnings() (list []history.Warning) {
+func (all doubts) warnings() (list []warning.Coded) {
 	sorted := slices.SortedFunc(maps.Keys(all), func(a, b doubt) int {
 		return cmp.Or(cmp.Compare(all[b].count, all[a].count), cmp.Compare(a.field, b.field), cmp.Compare(a.quality, b.quality))
 	})
@@ -87,7 +88,7 @@ func (all doubts) warnings() (list []history.Warning) {
 		if more := devices.count - len(devices.first); more > 0 {
 			names += fmt.Sprintf(" and %d more", more)
 		}
-		list = append(list, history.Warning{Code: d.code(), Message: fmt.Sprintf(
+		list = append(list, warning.Coded{Code: d.code(), Message: fmt.Sprintf(
 			"latest.%s is %s for %s, so the table twins has only the last good value, if any", query.LatestPath([]string{d.field}), d.quality, names)})
 	}
 	if len(sorted) <= maxDoubts {
@@ -97,6 +98,6 @@ func (all doubts) warnings() (list []history.Warning) {
 	for _, d := range sorted[maxDoubts:] {
 		others = append(others, fmt.Sprintf("%s (%s)", d.field, d.quality))
 	}
-	return append(list, history.Warning{Code: sorted[maxDoubts].code(), Message: "some devices also lack a present value of " +
+	return append(list, warning.Coded{Code: sorted[maxDoubts].code(), Message: "some devices also lack a present value of " +
 		syntax.ClipTo(strings.Join(others, ", "), 1000)})
 }

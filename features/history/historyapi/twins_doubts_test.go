@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/internal/warning"
 )
 
 func TestDoubtsConcernOnlyTheFieldsThatAQueryReads(t *testing.T) {
@@ -17,7 +17,7 @@ func TestDoubtsConcernOnlyTheFieldsThatAQueryReads(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	want := []history.Warning{
+	want := []warning.Coded{
 		{Code: "unfitValues", Message: "latest.heat is unfit for d0, d3, d4 and 2 more, so the table twins has only the last good value, if any"},
 		{Code: "staleValues", Message: "latest.heat is stale for d2, so the table twins has only the last good value, if any"},
 	}

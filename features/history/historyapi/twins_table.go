@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/internal/outage"
 	"github.com/gemello/gemello/internal/users"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 )
 
@@ -54,7 +55,7 @@ type twinsPart struct {
 	doubts  atomic.Pointer[doubts] // of the scan that ended last
 }
 
-func (p *twinsPart) findings() []history.Warning {
+func (p *twinsPart) findings() []warning.Coded {
 	if found := p.doubts.Load(); found != nil {
 		return found.warnings()
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/features/history/manifest"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 )
 
@@ -17,7 +18,7 @@ func (q *query) importedParts(ctx context.Context, files []manifest.File) []hist
 }
 
 // warningsWithImports returns the warnings for a history that may have imported rows before its begin.
-func (q *query) warningsWithImports(begin manifest.Begin) []history.Warning {
+func (q *query) warningsWithImports(begin manifest.Begin) []warning.Coded {
 	if q.manifest == nil {
 		return q.warnings(begin)
 	}

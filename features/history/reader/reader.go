@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/features/history/rowfile"
 	"github.com/gemello/gemello/features/history/witness"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
 )
@@ -187,7 +188,7 @@ func (q *query) fill(ctx context.Context, s *history.Snapshot) error {
 		info.Labels.Unlabeled = 1 // a reader of tables would skip a part without records
 		s.Parts = append(s.Parts, failedPart{info, q.unreadable})
 	case q.timedOut:
-		s.Warnings = []history.Warning{{Code: history.Gap, Message: "the history's location does not answer, so the query read only the log; records that only the history has are missing"}}
+		s.Warnings = []warning.Coded{{Code: history.Gap, Message: "the history's location does not answer, so the query read only the log; records that only the history has are missing"}}
 	}
 	return ctx.Err()
 }

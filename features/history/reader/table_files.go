@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/features/history/manifest"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/windows/rowid/newest"
 )
@@ -97,7 +98,7 @@ func (q *query) hasLabels(parts []history.Part) bool {
 
 // tableWarnings returns the warnings for a range with labeled rows. Any later gap may have had newer versions,
 // and a pipeline can write windows from before the topic was created.
-func (q *query) tableWarnings(begin manifest.Begin) []history.Warning {
+func (q *query) tableWarnings(begin manifest.Begin) []warning.Coded {
 	later := query{source: q.source, filter: q.filter, pin: q.pin, manifest: q.manifest, vanished: q.vanished, resumed: q.resumed}
 	later.filter.To = math.MaxInt64
 	if begin.Cause == manifest.NothingOlder && !q.vanished {

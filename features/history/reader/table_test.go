@@ -12,6 +12,7 @@ import (
 
 	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/features/history/recorder"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/destination"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
@@ -104,7 +105,7 @@ func TestQueriesReadTheSameTableInTheLogAndInFiles(t *testing.T) {
 				if c.from <= 2 && c.to > 2 { // the range has the replaced row without a label
 					wantWarnings = newest.PresumedRevisions
 				}
-				o.Warn = func(w history.Warning) { warnings += w.Code }
+				o.Warn = func(w warning.Coded) { warnings += w.Code }
 				stats, err := q.Run(t.Context(), o)
 				if warnings != wantWarnings {
 					t.Errorf("%s from %d to %d has the warnings %q, want %q", c.query, c.from, c.to, warnings, wantWarnings)
@@ -150,7 +151,7 @@ func TestARangeThatStartsAtTheEndOfADayGetsAWarning(t *testing.T) {
 			var warnings string
 			o := past.Options{Reader: New(Options{Log: r.log, Hub: "hub"}), From: from, To: minute(60)}
 			o.Row = func([]byte) error { return nil }
-			o.Warn = func(w history.Warning) { warnings += w.Message }
+			o.Warn = func(w warning.Coded) { warnings += w.Message }
 			_, err := q.Run(t.Context(), o)
 			if err != nil || strings.Contains(warnings, "day or month before") != want {
 				t.Errorf("from %s: the warnings are %q, and the error is %v", text(from), warnings, err)

@@ -6,21 +6,22 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/features/history/manifest"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 )
 
 // maxGapWarnings limits the warnings about gaps. The last one covers all further gaps.
 const maxGapWarnings = 5
 
-func (q *query) warnings(begin manifest.Begin) (all []history.Warning) {
+func (q *query) warnings(begin manifest.Begin) (all []warning.Coded) {
 	measured := q.filter.Measured
 	if begin.Cause == manifest.NothingOlder && !measured.IsZero() && !q.vanished {
 		if measured.From < begin.Time {
-			all = append(all, history.Warning{Code: history.BeginsLater, Message: fmt.Sprintf(
+			all = append(all, warning.Coded{Code: history.BeginsLater, Message: fmt.Sprintf(
 				"the range begins before the history does: no record arrived before %s, so the only earlier readings are those that were sent late", text(begin.Time))})
 		}
 	} else if begin.Cause != "" && q.filter.From < begin.Time {
-		all = append(all, history.Warning{Code: history.BeginsLater, Message: q.explainBegin(begin)})
+		all = append(all, warning.Coded{Code: history.BeginsLater, Message: q.explainBegin(begin)})
 	}
 	if q.manifest == nil {
 		return all
@@ -33,7 +34,7 @@ func (q *query) warnings(begin manifest.Begin) (all []history.Warning) {
 		switch {
 		case i == maxGapWarnings-1 && len(gaps) > maxGapWarnings:
 			message = fmt.Sprintf("the history has %d more gaps between %s and %s", len(gaps)-i, text(g.From), text(gaps[len(gaps)-1].To+999))
-			return append(all, history.Warning{Code: history.Gap, Message: message})
+			return append(all, warning.Coded{Code: history.Gap, Message: message})
 		case g.Cause == manifest.LogRetention:
 			message += "the log's retention deleted them before they were copied to the history"
 		case g.Cause == manifest.LogSetBack:
@@ -46,7 +47,7 @@ func (q *query) warnings(begin manifest.Begin) (all []history.Warning) {
 		if !measured.IsZero() && g.From >= measured.To {
 			message += "; they may have had late readings of the range"
 		}
-		all = append(all, history.Warning{Code: history.Gap, Message: message})
+		all = append(all, warning.Coded{Code: history.Gap, Message: message})
 	}
 	return all
 }

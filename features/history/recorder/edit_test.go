@@ -17,6 +17,7 @@ import (
 	"github.com/gemello/gemello/features/history/reader"
 	"github.com/gemello/gemello/features/history/rowfile"
 	"github.com/gemello/gemello/internal/dev/soak"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 )
 
@@ -109,7 +110,7 @@ func (r *editRig) open(n *node, f history.Filter) *history.Snapshot {
 }
 
 // check compares a query with the model, and checks that outside tools see no row twice.
-func (r *editRig) check(n *node) []history.Warning {
+func (r *editRig) check(n *node) []warning.Coded {
 	r.t.Helper()
 	s := r.open(n, allTime)
 	defer s.Close()

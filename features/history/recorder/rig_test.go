@@ -19,6 +19,7 @@ import (
 	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/features/history/reader"
 	"github.com/gemello/gemello/internal/nodetime"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/destination"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
@@ -207,7 +208,7 @@ func (n *node) want(source string, rows []string, warnings ...string) {
 	got, err := bodies(t.Context(), s)
 	must(t, err)
 	must(t, sameRows(got, rows))
-	if !slices.EqualFunc(s.Warnings, warnings, func(w history.Warning, code string) bool { return w.Code == code }) {
+	if !slices.EqualFunc(s.Warnings, warnings, func(w warning.Coded, code string) bool { return w.Code == code }) {
 		t.Fatalf("the warnings are %v, want %v", s.Warnings, warnings)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/gemello/gemello/features/postgres/wire"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/share"
-	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/windows"
@@ -71,7 +71,7 @@ func (p *portal) runLight(ctx context.Context, q *past.Query, memory int64) erro
 	_, err := q.Run(ctx, past.Options{
 		To: pastsql.Everything.To, Measured: true, Workers: 1, MaxMemory: memory,
 		MaxDisk: 1 << 10, // less than any block, so no file is created
-		Warn:    func(w history.Warning) { add(resultItem{Notice: w.Message}) },
+		Warn:    func(w warning.Coded) { add(resultItem{Notice: w.Message}) },
 		Values: func(row []windows.Value) error {
 			add(resultItem{Row: cloneRow(row)})
 			if size > lightResult {

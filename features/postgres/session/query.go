@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/features/postgres/wire"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/share"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/persistence/spool"
 	"github.com/gemello/gemello/sql"
@@ -104,7 +105,7 @@ func (s *Session) startQuery(p *portal) ([]sql.Column, error) {
 		_, err := place.Run(ctx, q, pastsql.Request{
 			Range:  pastsql.Everything,
 			Values: func(row []windows.Value) error { return add(resultItem{Row: row}) },
-			Warn: func(w history.Warning) {
+			Warn: func(w warning.Coded) {
 				if w.Code != history.BeginsLater || hasStart {
 					_ = add(resultItem{Notice: w.Message}) // Finish gets the same error
 				}

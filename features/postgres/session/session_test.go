@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/share"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/windows"
@@ -97,9 +98,9 @@ func TestACursorKeepsItsRowsOnDiskWithoutAPlace(t *testing.T) {
 func TestWhichWarningsBecomeNotices(t *testing.T) {
 	r := newRig(t)
 	r.answer = func(_ context.Context, request pastsql.Request) error {
-		request.Warn(history.Warning{Code: history.BeginsLater, Message: "no older records"})
+		request.Warn(warning.Coded{Code: history.BeginsLater, Message: "no older records"})
 		err := request.Values([]windows.Value{windows.FloatOf(1.5)})
-		request.Warn(history.Warning{Code: past.BadRecords, Message: "a bad record"})
+		request.Warn(warning.Coded{Code: past.BadRecords, Message: "a bad record"})
 		return err
 	}
 	r.expect(scan, "[1.5] 01000 I")

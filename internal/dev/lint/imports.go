@@ -22,7 +22,7 @@ type direction struct {
 var directions = []direction{
 	{from: []string{"device"}, not: []string{"..."}, but: []string{"internal/jsonscan", "internal/mqtttopic", "internal/plainjson"},
 		why: "it is at the bottom, so that everything may build on it"},
-	{from: []string{"internal/jsonscan", "internal/binread", "internal/plainjson", "internal/plural", "internal/mqtttopic", "internal/rowtable", "windows", "sql/graph", "internal/duration", "internal/invariants", "persistence", "persistence/pace", "persistence/syncwait"}, not: []string{"..."},
+	{from: []string{"internal/jsonscan", "internal/binread", "internal/plainjson", "internal/plural", "internal/mqtttopic", "internal/rowtable", "windows", "sql/graph", "internal/duration", "internal/invariants", "internal/warning", "persistence", "persistence/pace", "persistence/syncwait"}, not: []string{"..."},
 		why: "it is at the bottom, so that everything may build on it"},
 	{from: []string{"test/lives/model"}, not: []string{"..."},
 		why: "a mistake in code that the model shares with the product would pass every check"},

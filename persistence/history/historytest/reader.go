@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/windows/rowid/newest"
 )
@@ -16,7 +17,7 @@ import (
 // columns, and a scan overwrites the bytes of each batch afterwards.
 type Reader struct {
 	Sources  map[string][][]history.Row // the parts of each source
-	Warnings []history.Warning
+	Warnings []warning.Coded
 	Losses   map[string][]history.Loss // by source
 	Damaged  map[int]error             // by the index of a part; it comes after the part's rows
 

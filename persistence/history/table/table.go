@@ -52,9 +52,7 @@ func Open(ctx context.Context, r history.Reader, topic string, f history.Filter,
 		t.Close()
 		return nil, err
 	}
-	for _, w := range t.index.Warnings(topic) {
-		t.Warnings = append(slices.Clip(t.Warnings), history.Warning(w))
-	}
+	t.Warnings = append(slices.Clip(t.Warnings), t.index.Warnings(topic)...)
 	return t, nil
 }
 

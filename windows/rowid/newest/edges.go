@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/rowid"
 )
@@ -16,7 +17,7 @@ func EndsDayAt(l *rowid.Label, edges ...time.Time) bool {
 }
 
 // EdgeWarning returns the warning for a range that [EndsDayAt] applies to.
-func EdgeWarning(topic string) Warning {
-	return Warning{"windowEdge", "the range includes rows of " + topic + " for the day or month before it, or lacks those for its last day or month, " +
+func EdgeWarning(topic string) warning.Coded {
+	return warning.Coded{Code: "windowEdge", Message: "the range includes rows of " + topic + " for the day or month before it, or lacks those for its last day or month, " +
 		"because a row has the time at which its window ends; for calendar totals, move the range one second later"}
 }

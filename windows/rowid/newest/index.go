@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+
+	"github.com/gemello/gemello/internal/warning"
 )
 
 // Scan calls visit with the records, in any order. Each call must give the same records at the same places,
@@ -50,12 +52,6 @@ type Index struct {
 // Hides reports whether the record at a place is replaced or withdrawn.
 func (x *Index) Hides(p Place) bool { return x.hidden.has(p) }
 
-// Warning says why a table may give a wrong answer.
-type Warning struct {
-	Code    string `json:"code"`
-	Message string `json:"message"`
-}
-
 // The codes of warnings.
 const (
 	IncompleteRows    = "incompleteRows"
@@ -64,14 +60,14 @@ const (
 )
 
 // Warnings returns the warnings about the table of a topic.
-func (x *Index) Warnings(topic string) (all []Warning) {
+func (x *Index) Warnings(topic string) (all []warning.Coded) {
 	add := func(count int64, code, text string) {
 		rows := fmt.Sprintf("%d rows", count)
 		if count == 1 {
 			rows = "1 row"
 		}
 		if count > 0 {
-			all = append(all, Warning{code, fmt.Sprintf(text, rows, topic)})
+			all = append(all, warning.Coded{Code: code, Message: fmt.Sprintf(text, rows, topic)})
 		}
 	}
 	add(x.Incomplete, IncompleteRows, "the range includes %s of %s that the pipeline has marked as incomplete, because some input was missing; gemello pipeline repair can compute windows again")
