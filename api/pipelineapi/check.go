@@ -13,49 +13,17 @@ import (
 
 // PipelineCheck says what would happen if a pipeline were applied.
 type PipelineCheck struct {
-	Errors   []PipelineMistake `json:"errors"`            // none: it can be
-	Warnings []string          `json:"warnings"`          // what is probably not meant
-	Source   string            `json:"source"`            // the first topic that it would read
-	Sources  []string          `json:"sources,omitempty"` // all of them, if there are several
-	Into     []string          `json:"into"`
+	Errors   []pipeline.Mistake `json:"errors"`            // none: it can be
+	Warnings []string           `json:"warnings"`          // what is probably not meant
+	Source   string             `json:"source"`            // the first topic that it would read
+	Sources  []string           `json:"sources,omitempty"` // all of them, if there are several
+	Into     []string           `json:"into"`
 	// KeepsWindows says that a pipeline of the name runs, and its open windows would go on.
 	KeepsWindows bool `json:"keepsWindows"`
 	// Recomputes says that applying the definition without restart would recompute the open windows.
 	Recomputes bool `json:"recomputes,omitempty"`
 	// WarningDetails has the same entries as Warnings, with their kinds and positions.
-	WarningDetails []PipelineWarning `json:"warningDetails"`
-}
-
-// PipelineWarning is a pipeline.Warning in an answer.
-type PipelineWarning struct {
-	Kind       string `json:"kind"`
-	Line       int    `json:"line,omitempty"`
-	Column     int    `json:"column,omitempty"`
-	Length     int    `json:"length,omitempty"`
-	Message    string `json:"message"`
-	Field      string `json:"field,omitempty"`
-	Suggestion string `json:"suggestion,omitempty"`
-}
-
-// String returns the message after its position.
-func (w PipelineWarning) String() string { return pipeline.Warning(w).String() }
-
-// WarningsOf converts warnings for an answer. The result is never nil.
-func WarningsOf(warnings []pipeline.Warning) []PipelineWarning {
-	list := make([]PipelineWarning, len(warnings))
-	for i, w := range warnings {
-		list[i] = PipelineWarning(w)
-	}
-	return list
-}
-
-// PipelineMistake is one thing that keeps a pipeline from running. Line and column count from
-// 1; a mistake in a setting has none.
-type PipelineMistake struct {
-	Line     int    `json:"line,omitempty"`
-	Column   int    `json:"column,omitempty"`
-	Message  string `json:"message"`
-	Expected string `json:"expected,omitempty"`
+	WarningDetails []pipeline.Warning `json:"warningDetails"`
 }
 
 func (a *handlers) checkPipeline(ctx context.Context, c *rest.Call) error {
@@ -88,7 +56,7 @@ func (a *handlers) checkPipeline(ctx context.Context, c *rest.Call) error {
 // replyMistake answers a check with a mistake in a setting.
 func replyMistake(c *rest.Call, err error) error {
 	return c.Reply(http.StatusOK, rest.Marshal(PipelineCheck{
-		Errors: []PipelineMistake{{Message: err.Error()}}, Warnings: []string{}, WarningDetails: []PipelineWarning{}, Into: []string{},
+		Errors: []pipeline.Mistake{{Message: err.Error()}}, Warnings: []string{}, WarningDetails: []pipeline.Warning{}, Into: []string{},
 	}))
 }
 

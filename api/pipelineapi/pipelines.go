@@ -70,9 +70,9 @@ type Pipeline struct {
 	// Repairs is nil if the pipeline has had nothing to repair.
 	Repairs *RepairStatus `json:"repairs,omitempty"`
 	// Changes, Starts and WarningDetails are only in the answer of Apply. Remarks has the warnings as text.
-	Changes        []string          `json:"changes,omitempty"`
-	Starts         []PipelineStart   `json:"starts,omitempty"`
-	WarningDetails []PipelineWarning `json:"warningDetails,omitempty"`
+	Changes        []string           `json:"changes,omitempty"`
+	Starts         []PipelineStart    `json:"starts,omitempty"`
+	WarningDetails []pipeline.Warning `json:"warningDetails,omitempty"`
 }
 
 // PipelineStart says where a pipeline that was just applied begins to read one of its sources.
@@ -89,7 +89,7 @@ type Trial struct {
 	Late    []Refusal      `json:"late"`    // records that a policy would put aside
 	Logs    []ActorLogLine `json:"logs,omitempty"`
 
-	WarningDetails []PipelineWarning `json:"warningDetails,omitempty"`
+	WarningDetails []pipeline.Warning `json:"warningDetails,omitempty"`
 }
 
 // ActorLogLine is what an actor has printed with console.log in a trial.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 // Bounds of an answer to a trial.
@@ -36,7 +37,7 @@ type TrialEnd struct {
 	Rows    int     `json:"rows"`
 	Cut     *string `json:"cut"` // what there was too much of: records, memory or time
 
-	WarningDetails []PipelineWarning `json:"warningDetails,omitempty"`
+	WarningDetails []pipeline.Warning `json:"warningDetails,omitempty"`
 }
 
 // trialBody is a pipeline with the time from which on records are tried.

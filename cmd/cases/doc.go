@@ -8,7 +8,7 @@
 //     tools. A case may hold an alarm rule instead of a query. Its rows are then alarm events.
 //   - A [Folder] has the types, pipelines and rules through which a case without a query or rule runs.
 //   - An [Outcome] describes how the rows differ, or why the case cannot run.
-//   - A [Finding] identifies an error at a position in a query.
+//   - A [pipeline.Mistake] identifies an error at a position in a query.
 //
 // Rows are compared by value. The order of fields and the notation of numbers and times
 // are ignored.

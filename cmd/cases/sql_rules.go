@@ -8,6 +8,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -22,7 +23,7 @@ func (r *reader) sqlRules(key string, n *yaml.Node) (windows.Rules, error) {
 
 // findOlderRules returns the newest earlier version of the SQL rules under which a failed case passes, or 0.
 func (o *Outcome) findOlderRules(ctx context.Context, opt Options) windows.Rules {
-	inQuery := func(f Finding) bool { return f.Line > 0 }
+	inQuery := func(f pipeline.Mistake) bool { return f.Line > 0 }
 	if !o.ran && !slices.ContainsFunc(Findings(o.Err), inQuery) {
 		return 0 // no version mends a missing file, and a function that ran away would do so again
 	}

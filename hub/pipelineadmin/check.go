@@ -21,16 +21,17 @@ func (p Pipelines) Check(ctx context.Context, d pipeline.Definition) (pipelineap
 		c.Warnings = append(c.Warnings, p.retentionWarnings(ctx, d)...)
 	}
 	out := pipelineapi.PipelineCheck{
-		Errors: []pipelineapi.PipelineMistake{}, Warnings: pipeline.Texts(c.Warnings), WarningDetails: pipelineapi.WarningsOf(c.Warnings),
-		Into: append([]string{}, c.Into...), KeepsWindows: c.KeepsWindows, Recomputes: c.Recomputes,
+		Errors: []pipeline.Mistake{}, Warnings: pipeline.Texts(c.Warnings),
+		WarningDetails: append([]pipeline.Warning{}, c.Warnings...),
+		Into:           append([]string{}, c.Into...), KeepsWindows: c.KeepsWindows, Recomputes: c.Recomputes,
 	}
 	if len(c.Sources) > 0 {
 		out.Source, out.Sources = c.Sources[0], several(c.Sources)
 	}
 	for _, e := range sql.SplitErrors(c.Err) {
-		m := pipelineapi.PipelineMistake{Message: e.Error()}
+		m := pipeline.Mistake{Message: e.Error()}
 		if at, ok := e.(*syntax.Error); ok { //nolint:errorlint // SplitErrors has unwrapped the error
-			m = pipelineapi.PipelineMistake{Line: at.Line, Column: at.Column, Message: at.Msg, Expected: at.Expected}
+			m = pipeline.Mistake{Line: at.Line, Column: at.Column, Message: at.Msg, Expected: at.Expected}
 		}
 		out.Errors = append(out.Errors, m)
 	}

@@ -110,7 +110,7 @@ func (p Pipelines) answer(ctx context.Context, applied []streams.Applied, err er
 		if len(s.RecordRemarks()) == 0 {
 			found = append(found, streams.SourceWarnings(p.Node.Remarks(look, s.Definition))...)
 		}
-		one.Remarks, one.WarningDetails = append(one.Remarks, pipeline.Texts(found)...), pipelineapi.WarningsOf(slices.Concat(s.Warnings, found))
+		one.Remarks, one.WarningDetails = append(one.Remarks, pipeline.Texts(found)...), slices.Concat(s.Warnings, found)
 		for _, start := range s.Starts {
 			one.Starts = append(one.Starts, pipelineapi.PipelineStart{Source: start.Source, At: start.Kind, Text: start.Text})
 		}
@@ -142,7 +142,7 @@ func (p Pipelines) Try(ctx context.Context, d pipeline.Definition, since time.Ti
 		return pipelineapi.Trial{}, err
 	}
 	r.Warnings = append(r.Warnings, p.rereadWarnings(ctx, d, since)...)
-	t := pipelineapi.Trial{Outputs: []pipelineapi.TrialOutput{}, Refused: refusals(r.Refused), Late: refusals(r.Late), WarningDetails: pipelineapi.WarningsOf(r.Warnings)}
+	t := pipelineapi.Trial{Outputs: []pipelineapi.TrialOutput{}, Refused: refusals(r.Refused), Late: refusals(r.Late), WarningDetails: r.Warnings}
 	for _, topic := range slices.Sorted(maps.Keys(r.Outputs)) {
 		o := pipelineapi.TrialOutput{Topic: topic, Rows: make([]pipelineapi.TrialRow, 0, len(r.Outputs[topic])), More: r.More[topic]}
 		for _, row := range r.Outputs[topic] {

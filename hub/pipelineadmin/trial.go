@@ -54,7 +54,7 @@ func (p Pipelines) TryEvents(ctx context.Context, d pipeline.Definition, since t
 		return pipelineapi.TrialEnd{}, fmt.Errorf("%w: %w", rest.ErrSQL, err)
 	}
 	end.Warnings = append(end.Warnings, p.rereadWarnings(ctx, d, since)...)
-	out := pipelineapi.TrialEnd{Records: end.Records, Rows: end.Rows, WarningDetails: pipelineapi.WarningsOf(end.Warnings)}
+	out := pipelineapi.TrialEnd{Records: end.Records, Rows: end.Rows, WarningDetails: end.Warnings}
 	if end.Cut != "" {
 		out.Cut = &end.Cut
 	}

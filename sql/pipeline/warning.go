@@ -10,16 +10,19 @@ const (
 	SourceWarning    = "source"             // a source is missing, or its records have the wrong keys, format, times or types
 )
 
-// Warning describes something in a pipeline that can run but is probably a mistake.
+// Warning describes something in a pipeline that can run but is probably a mistake. The admin API sends this type.
 type Warning struct {
-	Kind string
-	// Line and Column count from 1, and are 0 if the warning has no position in the query. Length
-	// is the number of characters that the warning is about, or 0 if that is not known.
-	Line, Column, Length int
-	Message              string
-	// Field is the path of an unknown field. Suggestion, if there is one, can replace the Length
-	// characters at the position.
-	Field, Suggestion string
+	Kind string `json:"kind"`
+	// Line and Column count from 1, and are 0 if the warning has no position in the query.
+	Line   int `json:"line,omitempty"`
+	Column int `json:"column,omitempty"`
+	// Length is the number of characters that the warning is about, or 0 if that is not known.
+	Length  int    `json:"length,omitempty"`
+	Message string `json:"message"`
+	// Field is the path of an unknown field.
+	Field string `json:"field,omitempty"`
+	// Suggestion, if there is one, can replace the Length characters at the position.
+	Suggestion string `json:"suggestion,omitempty"`
 }
 
 // String returns the message after its position.

@@ -19,11 +19,11 @@ import (
 
 // checkedScript is what pipeline check says of a script.
 type checkedScript struct {
-	File     string          `json:"file"`
-	Pipeline string          `json:"pipeline,omitempty"` // in a YAML file
-	Runs     bool            `json:"runs"`
-	Findings []cases.Finding `json:"findings"`
-	Warnings []string        `json:"warnings"` // about what runs but is probably not meant
+	File     string             `json:"file"`
+	Pipeline string             `json:"pipeline,omitempty"` // in a YAML file
+	Runs     bool               `json:"runs"`
+	Findings []pipeline.Mistake `json:"findings"`
+	Warnings []string           `json:"warnings"` // about what runs but is probably not meant
 }
 
 func newPipelineCheckCmd(a *cli.App) *cobra.Command {
@@ -90,7 +90,7 @@ func checkFile(a *cli.App, file string) (checked []checkedScript, _ error) {
 	defs, err := parsePipelines(name, text) // standard input has no extension, so any text may be YAML
 	switch {
 	case err != nil && isYAML(file):
-		return []checkedScript{{File: name, Findings: []cases.Finding{{Message: err.Error()}}, Warnings: []string{}}}, nil
+		return []checkedScript{{File: name, Findings: []pipeline.Mistake{{Message: err.Error()}}, Warnings: []string{}}}, nil
 	case err != nil:
 		d := pipeline.Default()
 		d.Name, d.Query, d.Assume = "check", string(text), true
@@ -120,7 +120,7 @@ func checkScript(name string, d pipeline.Definition) checkedScript {
 	s := checkedScript{File: name, Runs: err == nil, Findings: cases.Findings(err)}
 	s.Warnings = pipeline.Texts(pipelines.Warnings(&d, queries))
 	if s.Findings == nil {
-		s.Findings = []cases.Finding{} // in JSON a list
+		s.Findings = []pipeline.Mistake{} // in JSON a list
 	}
 	return s
 }
