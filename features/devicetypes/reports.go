@@ -65,8 +65,8 @@ func addTooOld(all []intake.Report, counts map[string]latest.TooOld, since time.
 	for i := range all {
 		for _, s := range all[i].Senders {
 			if old := counts[s.Sender]; old.Last.After(since) {
-				p := driver.Problem{Kind: driver.TooOld, Count: old.Count, Example: "the latest values are newer; unless the upload was late, check the clock"}
-				all[i].Problems = append(all[i].Problems, intake.ProblemRow{Problem: p, Sender: s.Sender, First: old.Last, Last: old.Last})
+				p := device.DriverProblem{Kind: driver.TooOld, Count: old.Count, Example: "the latest values are newer; unless the upload was late, check the clock"}
+				all[i].Problems = append(all[i].Problems, intake.ProblemRow{DriverProblem: p, Sender: s.Sender, First: old.Last, Last: old.Last})
 				delete(counts, s.Sender) // several nodes may name the sender
 			}
 		}

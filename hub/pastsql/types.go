@@ -3,6 +3,7 @@ package pastsql
 import (
 	"context"
 
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql/past"
@@ -24,13 +25,5 @@ type Typed struct {
 	Type     string
 	Fields   []string // the names of the type's fields
 	Readings []byte   // for [history.Row.Readings]
-	Problems []Problem
-}
-
-// Problem describes the values of one message that a driver could not use for the same reason.
-type Problem struct {
-	Kind    string `json:"kind"`
-	Field   string `json:"field,omitempty"`
-	Count   int64  `json:"count"`
-	Example string `json:"example"`
+	Problems []device.DriverProblem
 }

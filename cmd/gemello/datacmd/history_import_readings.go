@@ -204,7 +204,7 @@ func (b *importBatch) body(r *importfile.Reading, fields []definition.Field) []b
 		if f.Cell != "" && field.Kind == definition.Text && f.JSON[0] != '"' {
 			value = windows.StringOf(f.Cell)
 		}
-		var problem driver.ProblemKind
+		var problem device.ProblemKind
 		if body, problem = driver.AppendValue(append(jsontext.AppendString(body, []byte(field.Name)), ':'), field, value); problem == "" {
 			continue
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gemello/gemello/cmd/gemello/cli"
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/devicetypes/driver"
 	"github.com/gemello/gemello/features/devicetypes/typeapi"
@@ -85,8 +86,8 @@ func printType(out io.Writer, d *typeapi.Details, links [][2]string) error {
 	return w.Flush()
 }
 
-func problemText(kind driver.ProblemKind) string {
-	return cmp.Or(map[driver.ProblemKind]string{
+func problemText(kind device.ProblemKind) string {
+	return cmp.Or(map[device.ProblemKind]string{
 		driver.WrongType: "wrong type", driver.OutOfRange: "out of range", driver.Failed: "failed expression",
 		driver.BadTime: "bad time", driver.NoDriver: "no driver", driver.TooLarge: "too large", driver.TooOld: "too old",
 	}[kind], string(kind))

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gemello/gemello/cmd/gemello/cli"
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/devicetypes/driver"
 	"github.com/gemello/gemello/features/devicetypes/driver/script"
 	"github.com/gemello/gemello/features/devicetypes/typefile"
@@ -86,7 +87,7 @@ func (t *typeTest) run(cmd *cobra.Command, args []string) error {
 		c := &cases[i]
 		if c.Set != nil {
 			sent, failures := c.TryWrites(compiled)
-			none := driver.Result{Readings: []driver.Reading{}, Problems: []driver.Problem{}}
+			none := driver.Result{Readings: []driver.Reading{}, Problems: []device.DriverProblem{}}
 			tested = append(tested, testedSample{c.Place, none, append([]string{}, failures...), sent})
 			failed += min(1, len(failures))
 			continue
@@ -208,7 +209,7 @@ func (t *typeTest) print(name string, tested []testedSample, failed int) error {
 		for _, r := range s.Readings {
 			fmt.Fprintf(&b, "  %s  %s\n", r.Time.Format("2006-01-02T15:04:05.000Z"), r.Values)
 			for _, name := range r.Unfit {
-				if !slices.ContainsFunc(s.Problems, func(p driver.Problem) bool { return p.Field == name }) {
+				if !slices.ContainsFunc(s.Problems, func(p device.DriverProblem) bool { return p.Field == name }) {
 					fmt.Fprintf(&b, "  %s: unfit, because the message has no usable value\n", name)
 				}
 			}

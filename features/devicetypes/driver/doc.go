@@ -12,6 +12,6 @@
 //
 // [Type.Write] goes the other way, and converts the value of a writable field to what the device expects.
 //
-// A reader never fails. Whatever it cannot use is a [Problem], and a field without a usable value is left
+// A reader never fails. Whatever it cannot use is a [device.DriverProblem], and a field without a usable value is left
 // out of the reading. The package is pure: the caller supplies the time, the twin and the JavaScript engine.
 package driver

@@ -51,7 +51,7 @@ type Reader struct {
 	// The current message.
 	message  *Message
 	envelope sql.Envelope
-	problems []Problem
+	problems []device.DriverProblem
 	clock    windows.Tick   // see Clock
 	uplink   *unwrap.Uplink // nil unless the driver reads the frame of an uplink
 	lines    []line
@@ -84,7 +84,7 @@ func NewReader(t *Type) *Reader {
 
 // Read appends the readings of a message to dst. It also returns the index of the driver, and the
 // problems, which are valid until the next call. functions runs a driver's JavaScript decoder.
-func (r *Reader) Read(dst device.Readings, m *Message, functions sql.Functions) (_ device.Readings, driver int, _ []Problem) {
+func (r *Reader) Read(dst device.Readings, m *Message, functions sql.Functions) (_ device.Readings, driver int, _ []device.DriverProblem) {
 	e := &r.envelope
 	r.message, r.problems, r.decoder.Functions = m, r.problems[:0], functions
 	e.DeviceID, e.ModuleID, e.Enqueued, e.Processed, e.Event, e.Share = m.Sender.Device, m.Sender.Module, m.Arrival, m.Arrival, 0, 0

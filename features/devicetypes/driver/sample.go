@@ -51,9 +51,9 @@ func (s *Sample) Payload() (b []byte, err error) {
 // Result is what a type makes of a sample.
 type Result struct {
 	// Driver counts from 1, and is 0 if no driver's condition holds.
-	Driver   int       `json:"driver"`
-	Readings []Reading `json:"readings"`
-	Problems []Problem `json:"problems"`
+	Driver   int                    `json:"driver"`
+	Readings []Reading              `json:"readings"`
+	Problems []device.DriverProblem `json:"problems"`
 }
 
 // Reading is one reading of a sample.
@@ -90,7 +90,7 @@ func (r *Reader) Try(s *Sample, now time.Time, functions sql.Functions) (Result,
 		m.Twin = append(m.Twin, memberAt(twin, path))
 	}
 	readings, driver, problems := r.Read(nil, m, functions)
-	out := Result{Driver: driver + 1, Readings: []Reading{}, Problems: append([]Problem{}, problems...)}
+	out := Result{Driver: driver + 1, Readings: []Reading{}, Problems: append([]device.DriverProblem{}, problems...)}
 	for one := range readings.All() {
 		if one.Error != nil {
 			continue // it is among the problems

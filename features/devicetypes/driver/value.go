@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/devicetypes/definition"
 	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
@@ -13,7 +14,7 @@ import (
 
 // AppendValue converts a value to the type of a field, and appends it as JSON. If the value does not
 // fit, AppendValue returns dst unchanged with the kind of the problem.
-func AppendValue(dst []byte, f *definition.Field, v windows.Value) ([]byte, ProblemKind) {
+func AppendValue(dst []byte, f *definition.Field, v windows.Value) ([]byte, device.ProblemKind) {
 	switch f.Kind {
 	case definition.Boolean:
 		if b, ok := booleanOf(v); ok {
@@ -104,7 +105,7 @@ func numberOf(v windows.Value) (_ windows.Value, _ float64, ok bool) {
 	return v, 0, false
 }
 
-func appendNumber(dst []byte, f *definition.Field, v windows.Value) ([]byte, ProblemKind) {
+func appendNumber(dst []byte, f *definition.Field, v windows.Value) ([]byte, device.ProblemKind) {
 	v, n, ok := numberOf(v)
 	if f.Kind == definition.Integer {
 		if whole := math.Round(n); v.Kind() == windows.Float && math.Abs(n-whole) < 1e-9 { // such as 0.3 / 0.1
@@ -149,7 +150,7 @@ func booleanOf(v windows.Value) (b, ok bool) {
 }
 
 // appendPoint appends a GeoJSON point, which the functions for shapes take.
-func appendPoint(dst []byte, v windows.Value) ([]byte, ProblemKind) {
+func appendPoint(dst []byte, v windows.Value) ([]byte, device.ProblemKind) {
 	latitude, longitude := coordinatesOf(v)
 	_, lat, hasLat := numberOf(latitude)
 	_, lon, hasLon := numberOf(longitude)

@@ -134,7 +134,7 @@ type batch struct {
 	buffer, readings device.Readings
 	ends             []int // of each message's readings
 	drivers          []int // of each message
-	problems         []driver.Problem
+	problems         []device.DriverProblem
 }
 
 func (b *batch) read(c registry.Content) {

@@ -11,7 +11,6 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/devicetypes/catalog"
-	"github.com/gemello/gemello/features/devicetypes/driver"
 )
 
 // A node names the devices of this many problems, for each type and in all. It only counts further problems.
@@ -29,13 +28,13 @@ type usage struct {
 
 type problemKey struct {
 	sender string
-	kind   driver.ProblemKind
+	kind   device.ProblemKind
 	field  string
 }
 
 // ProblemRow sums up one kind of problem in one field of one sender.
 type ProblemRow struct {
-	driver.Problem
+	device.DriverProblem
 	// Sender is a device or module. It is empty for the senders beyond the limit of rows.
 	Sender string    `json:"sender,omitempty"`
 	First  time.Time `json:"first"`
@@ -94,7 +93,7 @@ func (u *usage) keep(s *catalog.Set) {
 	}
 }
 
-func (u *usage) note(t *activeType, sender device.Ref, problems []driver.Problem, at time.Time) {
+func (u *usage) note(t *activeType, sender device.Ref, problems []device.DriverProblem, at time.Time) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if t.problems == nil {
@@ -115,6 +114,6 @@ func (u *usage) note(t *activeType, sender device.Ref, problems []driver.Problem
 			}
 		}
 		p.Count += row.Count
-		row.Problem, row.Last = p, at
+		row.DriverProblem, row.Last = p, at
 	}
 }

@@ -50,7 +50,7 @@ type reader struct {
 	// The results for the last row.
 	from     *sender
 	readings device.Readings
-	problems []driver.Problem
+	problems []device.DriverProblem
 }
 
 type sender struct {
@@ -101,9 +101,7 @@ func (s *Service) NewReader(ctx context.Context) (func(*history.Row) (pastsql.Ty
 		}
 		r.read(row)
 		out := pastsql.Typed{Type: r.from.t.Name, Fields: r.from.t.FieldNames(), Readings: r.readings}
-		for _, p := range r.problems {
-			out.Problems = append(out.Problems, pastsql.Problem{Kind: string(p.Kind), Field: p.Field, Count: p.Count, Example: p.Example})
-		}
+		out.Problems = append(out.Problems, r.problems...)
 		return out, nil
 	}, nil
 }
@@ -158,7 +156,7 @@ func (r *reader) read(row *history.Row) (index int) {
 }
 
 // readAt overwrites the problems of the previous call.
-func (r *reader) readAt(dst device.Readings, row *history.Row, arrival int64) (device.Readings, int, []driver.Problem) {
+func (r *reader) readAt(dst device.Readings, row *history.Row, arrival int64) (device.Readings, int, []device.DriverProblem) {
 	if r.drivers[r.from.t] == nil {
 		r.drivers[r.from.t] = driver.NewReader(r.from.t.Compiled)
 	}
@@ -208,7 +206,7 @@ func sameReadings(fresh, stored device.Readings) bool {
 
 // hasFailed excuses a batch that has only some unreadable events, unless the row would lose readings.
 func (r *reader) hasFailed(row *history.Row) bool {
-	if !slices.ContainsFunc(r.problems, func(p driver.Problem) bool { return p.Kind == driver.Unreadable }) {
+	if !slices.ContainsFunc(r.problems, func(p device.DriverProblem) bool { return p.Kind == driver.Unreadable }) {
 		return false
 	}
 	good := len(valuesOf(r.readings))

@@ -117,7 +117,7 @@ func TestUsageCountsEachDeviceOnceAndOnlyForItsUsers(t *testing.T) {
 	r.expect("PUT /types/heater", heater, 201)
 	problem := func(sender string, count int64) []intake.ProblemRow {
 		row := intake.ProblemRow{Sender: sender, First: testNow, Last: testNow}
-		row.Problem = driver.Problem{Kind: driver.OutOfRange, Field: "temp", Count: count, Example: "99"}
+		row.DriverProblem = device.DriverProblem{Kind: driver.OutOfRange, Field: "temp", Count: count, Example: "99"}
 		return []intake.ProblemRow{row}
 	}
 	at := testNow.UnixMilli()

@@ -10,7 +10,6 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/features/devicetypes/catalog"
-	"github.com/gemello/gemello/features/devicetypes/driver"
 	"github.com/gemello/gemello/features/devicetypes/intake"
 )
 
@@ -37,7 +36,7 @@ type DriverUsage struct {
 
 // Problem sums up one kind of problem in one field.
 type Problem struct {
-	Kind     driver.ProblemKind `json:"kind"`
+	Kind     device.ProblemKind `json:"kind"`
 	Field    string             `json:"field,omitempty"`
 	Count    int64              `json:"count"`
 	Examples []Example          `json:"examples"` // the newest first

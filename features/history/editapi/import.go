@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/persistence/history"
 )
 
@@ -193,9 +192,9 @@ func (r *Imported) Add(next *Imported) {
 	r.addProblems(next.Problems)
 }
 
-func (r *Imported) addProblems(more []pastsql.Problem) {
+func (r *Imported) addProblems(more []device.DriverProblem) {
 	for _, p := range more {
-		if i := slices.IndexFunc(r.Problems, func(known pastsql.Problem) bool { return known.Kind == p.Kind && known.Field == p.Field }); i >= 0 {
+		if i := slices.IndexFunc(r.Problems, func(known device.DriverProblem) bool { return known.Kind == p.Kind && known.Field == p.Field }); i >= 0 {
 			r.Problems[i].Count += p.Count
 		} else if len(r.Problems) < maxProblems {
 			r.Problems = append(r.Problems, p)

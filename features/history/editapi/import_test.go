@@ -16,7 +16,7 @@ func (copyingTypes) NewReader(context.Context) (func(*history.Row) (pastsql.Type
 	var readings device.Readings
 	return func(row *history.Row) (pastsql.Typed, error) {
 		readings = readings[:0].Append(0, row.Body)
-		return pastsql.Typed{Fields: []string{"t"}, Readings: readings, Problems: []pastsql.Problem{{Kind: "failed", Count: 1}}}, nil
+		return pastsql.Typed{Fields: []string{"t"}, Readings: readings, Problems: []device.DriverProblem{{Kind: "failed", Count: 1}}}, nil
 	}, nil
 }
 

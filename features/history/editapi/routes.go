@@ -51,9 +51,9 @@ type Imported struct {
 	// Import describes all requests of the import so far. It is nil if there is nothing to undo.
 	Import *Listed `json:"import,omitempty"`
 	// The rest is what drivers have made of raw rows. Filled counts the rows that have given a field a value.
-	Filled   int64             `json:"filled,omitempty"`
-	Problems []pastsql.Problem `json:"problems,omitempty"`
-	Examples []Reading         `json:"examples,omitempty"`
+	Filled   int64                  `json:"filled,omitempty"`
+	Problems []device.DriverProblem `json:"problems,omitempty"`
+	Examples []Reading              `json:"examples,omitempty"`
 }
 
 // Options configure the routes. All fields but Types are required.
