@@ -378,8 +378,12 @@ func (b *binder) star(item syntax.SelectItem, sc *scope) (columns []column) {
 	if b.charge(item.Pos, len(columns)); b.err != nil {
 		return nil
 	}
+
 	for _, c := range columns {
 		b.shared(c.x)
+		if b.err != nil { // each further column would only build the same error again
+			break
+		}
 	}
 	return columns
 }
