@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/gemello/gemello/sql/geo"
 	"github.com/gemello/gemello/windows"
@@ -195,7 +196,7 @@ func (j *tableJoin) rowsIn(tables *Tables) *tableRows {
 
 // runSteps computes the rows of a step over reference data. A column whose expression fails is NULL.
 func (j *tableJoin) runSteps(tables *Tables) *tableRows {
-	t := &Table{}
+	t := &Table{derived: new(sync.Map)}
 	values, bytes, work := 0, 0, 0
 	for _, step := range j.steps {
 		q, env := step.query, step.query.NewEnv()

@@ -18,13 +18,18 @@ type Table struct {
 	rows []windows.Object
 	// derived holds what queries compute from the rows alone, by the plan of the computation. Each
 	// value is a function that computes it once.
-	derived sync.Map
+	derived derivations
+}
+
+// derivations is a [sync.Map], whose generic code the interface hides from importers.
+type derivations interface {
+	LoadOrStore(plan, compute any) (actual any, loaded bool)
 }
 
 // NewTable reads rows that are JSON objects, each followed by a line feed. The table refers to the
 // text instead of copying its strings.
 func NewTable(rows string) (*Table, error) {
-	t := &Table{text: rows, rows: make([]windows.Object, 0, strings.Count(rows, "\n"))}
+	t := &Table{derived: new(sync.Map), text: rows, rows: make([]windows.Object, 0, strings.Count(rows, "\n"))}
 	var fields []windows.Field // of many rows, which then lie together without spare capacity
 	for line := range strings.Lines(rows) {
 		text := jsontext.Reader{Data: unsafe.Slice(unsafe.StringData(line), len(line))}

@@ -70,8 +70,8 @@ type Host struct {
 	expiry           atomic.Pointer[expiry]
 	wantedFloor      atomic.Int64 // see Group.RaiseFloor
 	refusedSnapshot  atomic.Pointer[refusedSnapshot]
-	damagedSnapshots sync.Map // IDs that CheckSnapshots passes to WatchRetention
-	rescue           rescue   // its goroutine's own
+	damagedSnapshots idSet  // IDs that CheckSnapshots passes to WatchRetention
+	rescue           rescue // its goroutine's own
 
 	// hanging is the last term's [eventlog.ErrHanging], which the status keeps while the next term waits again.
 	hanging string
@@ -95,7 +95,8 @@ type Status struct {
 
 func New(g *Group, o Options) *Host {
 	h := &Host{
-		Options: o, group: g,
+		damagedSnapshots: new(sync.Map),
+		Options:          o, group: g,
 		logger:   g.Logger.With("core", o.Name),
 		requests: make(chan *request, requestQueue),
 		wake:     make(chan struct{}, 1),

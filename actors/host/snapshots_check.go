@@ -49,3 +49,9 @@ func (h *Host) checkSnapshots(ctx context.Context) {
 func (h *Host) snapshotSource() snapshot.Source {
 	return snapshot.Source{Log: h.group.Log, Topic: h.group.Snapshots.Topic.Name, Partition: h.Book()}
 }
+
+// idSet is a [sync.Map], whose generic code the interface hides from importers.
+type idSet interface {
+	Store(id, value any)
+	LoadAndDelete(id any) (value any, loaded bool)
+}

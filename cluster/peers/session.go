@@ -256,9 +256,14 @@ func join(pages [][]byte) []byte {
 type Incoming struct {
 	From string
 	Message
-	session  *session
+	session  answerer
 	id       uint64 // 0: no request
 	answered atomic.Bool
+}
+
+// answerer is a *session. The interface hides the transport's generic code from the receivers of messages.
+type answerer interface {
+	answer(id uint64, k kind, body []byte)
 }
 
 // IsRequest reports whether the sender waits for an answer.

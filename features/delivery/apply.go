@@ -65,7 +65,7 @@ func (m *Manager) Apply(ctx context.Context, d definition.Sink, restart bool, by
 		return sinkapi.Applied{}, err
 	}
 	c, request := m.newChange(d, restart), resource.RequestOf(ctx)
-	if err := m.collection(false).Check(ctx, c.Name, m.o.Node.Setting(settings.Sink+c.Name)); err != nil {
+	if err := collection(m, false).Check(ctx, c.Name, m.o.Node.Setting(settings.Sink+c.Name)); err != nil {
 		return c.out, err
 	}
 	if err := m.setAlarmTopic(c); err != nil {
@@ -334,7 +334,7 @@ func (m *Manager) store(ctx context.Context, c *change, by device.Audit) error {
 		m.noteBacklog(ctx, c, start)
 	}
 	c.describe(resource.RequestOf(ctx).InFolder)
-	key, collection := settings.Sink+c.Name, m.collection(false)
+	key, collection := settings.Sink+c.Name, collection(m, false)
 	if c.restart {
 		collection.Action = "restart"
 	}

@@ -16,7 +16,7 @@ import (
 
 // collection returns the stored sinks. Only an admin's list describes them whole. The effects of a change do not,
 // because they are printed, and a template may contain a key.
-func (m *Manager) collection(whole bool) *settings.Collection[*definition.Stored] {
+func collection(m *Manager, whole bool) *settings.Collection[*definition.Stored] {
 	return &settings.Collection[*definition.Stored]{
 		Kind: resource.Sink, Prefix: settings.Sink, Object: "sinks/", Action: "put", NotFound: sinkapi.ErrNoSink,
 		Limit: maxSinks, Full: invalidf("the hub already has %d sinks, which is the limit; delete a sink first", maxSinks),
@@ -42,8 +42,8 @@ func (m *Manager) collection(whole bool) *settings.Collection[*definition.Stored
 func etagOf(s *definition.Stored) string { return resource.Sum(s.Sealed) }
 
 func (m *Manager) source(configured []definition.Sink) resource.Source {
-	source := m.collection(false).Source(m.o.Node.SharedSettings(), users.ReadHub)
-	forAll, forAdmins := source.List, m.collection(true).Source(m.o.Node.SharedSettings(), users.Administer).List
+	source := collection(m, false).Source(m.o.Node.SharedSettings(), users.ReadHub)
+	forAll, forAdmins := source.List, collection(m, true).Source(m.o.Node.SharedSettings(), users.Administer).List
 	source.List = func(ctx context.Context, u users.User) ([]*resource.Resource, error) {
 		if u.May(users.Administer) {
 			return forAdmins(ctx, u)

@@ -59,7 +59,7 @@ func (m *Manager) update(ctx context.Context, name, action string, by device.Aud
 // Delete implements sinkapi.Sinks.
 func (m *Manager) Delete(ctx context.Context, name string, force bool, by device.Audit) error {
 	err := m.o.Node.TransactSettings(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
-		effect, entries, err := m.collection(false).Delete(ctx, values, name, by)
+		effect, entries, err := collection(m, false).Delete(ctx, values, name, by)
 		if err != nil {
 			return nil, err
 		}

@@ -50,11 +50,17 @@ type BucketNames struct {
 // and never those of the node's environment or machine.
 type Bucket struct {
 	o            BucketOptions
-	client       *minio.Client
+	client       hiddenClient
 	transport    *http.Transport
 	name, prefix string
 	secrets      []string
 }
+
+// hiddenClient is a *minio.Client. It hides that type from importers, which would compile its
+// generic code again.
+type hiddenClient any
+
+func clientOf(b *Bucket) *minio.Client { return b.client.(*minio.Client) }
 
 // addressing has the values of BucketOptions.Addressing.
 var addressing = map[string]minio.BucketLookupType{"auto": minio.BucketLookupAuto, "path": minio.BucketLookupPath, "virtual": minio.BucketLookupDNS}
@@ -104,7 +110,7 @@ func (b *Bucket) Check(ctx context.Context) error {
 		return err
 	}
 	// A sink never deletes, so the credentials need not allow it.
-	_ = b.client.RemoveObject(ctx, b.name, path.Join(b.prefix, ProbeName), minio.RemoveObjectOptions{})
+	_ = clientOf(b).RemoveObject(ctx, b.name, path.Join(b.prefix, ProbeName), minio.RemoveObjectOptions{})
 	return nil
 }
 
@@ -113,7 +119,7 @@ func (b *Bucket) Prepare(context.Context, string) error { return nil }
 
 // Exists implements [Writer].
 func (b *Bucket) Exists(ctx context.Context, name string) (bool, error) {
-	_, err := b.client.StatObject(ctx, b.name, path.Join(b.prefix, name), minio.StatObjectOptions{})
+	_, err := clientOf(b).StatObject(ctx, b.name, path.Join(b.prefix, name), minio.StatObjectOptions{})
 	switch minio.ToErrorResponse(err).StatusCode {
 	case http.StatusNotFound, http.StatusForbidden:
 		return false, nil
@@ -132,7 +138,7 @@ func (b *Bucket) Put(ctx context.Context, name, contentType string, write func(i
 }
 
 func (b *Bucket) upload(ctx context.Context, name, contentType string, content io.Reader, size int64) error {
-	_, err := b.client.PutObject(ctx, b.name, path.Join(b.prefix, name), content, size, minio.PutObjectOptions{
+	_, err := clientOf(b).PutObject(ctx, b.name, path.Join(b.prefix, name), content, size, minio.PutObjectOptions{
 		ContentType: contentType, DisableMultipart: size <= maxSinglePut,
 		// Not every server understands a signature for each chunk. The checksum protects the content.
 		SendContentMd5: true, DisableContentSha256: true,
@@ -162,7 +168,7 @@ func (b *Bucket) explain(action string, err error) error {
 	case response.StatusCode == http.StatusForbidden:
 		remedy = fmt.Sprintf("; check %s and %s, and that the key may %s the bucket", n.AccessKey, n.SecretKey, action)
 	}
-	return fmt.Errorf("cannot %s the S3 bucket %s at %s: %w%s", action, b.name, b.client.EndpointURL().Host, redact.Error(err, b.secrets...), remedy)
+	return fmt.Errorf("cannot %s the S3 bucket %s at %s: %w%s", action, b.name, clientOf(b).EndpointURL().Host, redact.Error(err, b.secrets...), remedy)
 }
 
 // Close implements [Writer].

@@ -29,7 +29,7 @@ type object struct {
 // Open implements [Store].
 func (b *Bucket) Open(ctx context.Context, name string) (File, error) {
 	key := path.Join(b.prefix, name)
-	info, err := b.client.StatObject(ctx, b.name, key, minio.StatObjectOptions{})
+	info, err := clientOf(b).StatObject(ctx, b.name, key, minio.StatObjectOptions{})
 	if err != nil {
 		return nil, b.explainRead(key, err)
 	}
@@ -73,7 +73,7 @@ func (o *object) fill(p []byte, offset int64) error {
 			return err
 		}
 	}
-	body, _, header, err := minio.Core{Client: o.bucket.client}.GetObject(ctx, o.bucket.name, o.key, options)
+	body, _, header, err := minio.Core{Client: clientOf(o.bucket)}.GetObject(ctx, o.bucket.name, o.key, options)
 	if err != nil {
 		return err
 	}
@@ -96,7 +96,7 @@ func (b *Bucket) explainRead(key string, err error) error {
 func (b *Bucket) List(ctx context.Context, prefix string) ([]Info, error) {
 	base := strings.TrimPrefix(b.prefix+"/", "/")
 	var files []Info
-	for o := range b.client.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: base + prefix, Recursive: true}) {
+	for o := range clientOf(b).ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: base + prefix, Recursive: true}) {
 		if o.Err != nil {
 			return nil, b.explain("list", o.Err)
 		}
@@ -113,7 +113,7 @@ func (b *Bucket) List(ctx context.Context, prefix string) ([]Info, error) {
 
 // Remove implements [Store].
 func (b *Bucket) Remove(ctx context.Context, name string) error {
-	return b.explain("delete from", b.client.RemoveObject(ctx, b.name, path.Join(b.prefix, name), minio.RemoveObjectOptions{}))
+	return b.explain("delete from", clientOf(b).RemoveObject(ctx, b.name, path.Join(b.prefix, name), minio.RemoveObjectOptions{}))
 }
 
 // Locate implements [Store].

@@ -1,6 +1,7 @@
 package eventlog
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -18,7 +19,9 @@ type partitionLimits struct {
 	prefixes  []string         // of the topics that the hub creates for webhooks and actors
 	own       map[string]int32 // by topic
 	claimable map[string]int32 // topics that belong to users until a feature claims them
-	widened   sync.Map         // has the name of each topic that was seen to exceed its limit
+
+	mu      sync.Mutex      // guards widened
+	widened map[string]bool // the topics that were seen to exceed their limits
 }
 
 // LimitPartitions makes the log ignore the partitions of a hub's topics beyond those with which a hub of
@@ -34,6 +37,7 @@ func (l *Log) LimitPartitions(hub string, partitions int32, claimable ...TopicSp
 	l.limits.Store(&partitionLimits{
 		hub: partitions, prefixes: []string{WebhookPrefix(hub), ActorStatePrefix(hub)},
 		own: byName(AllHubTopics(hub, partitions, HubTopicOptions{})), claimable: byName(claimable),
+		widened: map[string]bool{},
 	})
 }
 
@@ -54,7 +58,13 @@ func (l *Log) usedPartitions(topic string, existing int32) int32 {
 	if limit == 0 || existing <= limit {
 		return existing
 	}
-	if _, known := limits.widened.LoadOrStore(topic, nil); !known {
+
+	limits.mu.Lock()
+	known := limits.widened[topic]
+	limits.widened[topic] = true
+	limits.mu.Unlock()
+
+	if !known {
 		l.opts.Logger.Warn("partitions were added to one of the hub's topics; the hub neither reads nor writes the added partitions",
 			"topic", topic, "partitions", existing, "used", limit)
 	}
@@ -62,14 +72,15 @@ func (l *Log) usedPartitions(topic string, existing int32) int32 {
 }
 
 // WidenedTopics returns the sorted names of the topics in which the log has ignored partitions so far.
-func (l *Log) WidenedTopics() (topics []string) {
-	if limits := l.limits.Load(); limits != nil {
-		for topic := range limits.widened.Range {
-			topics = append(topics, topic.(string))
-		}
+func (l *Log) WidenedTopics() []string {
+	limits := l.limits.Load()
+	if limits == nil {
+		return nil
 	}
-	slices.Sort(topics)
-	return topics
+
+	limits.mu.Lock()
+	defer limits.mu.Unlock()
+	return slices.Sorted(maps.Keys(limits.widened))
 }
 
 // eachUsed visits the listed offsets of the partitions that are used.

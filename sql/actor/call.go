@@ -42,7 +42,7 @@ func (s *Stage) deliver(t *Table, row *stage.Row, timerName string, outdated boo
 	if timerName == "" {
 		s.instance.lastRow, t.progress.Last, t.moved = row.Time, s.position, true
 	}
-	keys := t.keys.Len()
+	keys := keysOf(t).Len()
 	if t.put(row.Key, &s.instance); timerName == "" {
 		s.watchGrowth(t, row, keys)
 	}
@@ -137,7 +137,7 @@ func (s *Stage) watchGrowth(t *Table, row *stage.Row, keysBefore int) {
 	if s.allRows.count(keysBefore, 0); s.allRows.events >= growthRows {
 		s.judge(t, &s.allRows)
 	}
-	if t.keys.Len() > keysBefore {
+	if keysOf(t).Len() > keysBefore {
 		if s.newKeys.count(keysBefore, len(row.Key)+len(s.instance.state)); s.newKeys.bytes >= growthBytes {
 			s.judge(t, &s.newKeys)
 		}
@@ -153,7 +153,7 @@ func (g *growth) count(keysBefore, bytes int) {
 
 // judge makes a remark if most of the events have left a key behind.
 func (s *Stage) judge(t *Table, g *growth) {
-	if added := t.keys.Len() - g.keysBefore; added > g.events/2 {
+	if added := keysOf(t).Len() - g.keysBefore; added > g.events/2 {
 		text := s.op.Function.String() + " with PARTITION BY " + strings.Join(s.op.Keys, ", ")
 		s.storage.Remarks.Report(remark.Event{Kind: remark.NewKey, Count: int64(added), Text: text, Value: s.details.Key})
 		s.allRows, s.newKeys = growth{}, growth{} // so that no key counts twice

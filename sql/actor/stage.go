@@ -213,7 +213,7 @@ func (s *Stage) Due(watermark windows.Tick) bool {
 	}
 	t := s.host.Table()
 	_, complete := s.host.Drains()
-	return t != nil && ((complete && !s.drained) || t.keys.Due(s.timerLimit(watermark)))
+	return t != nil && ((complete && !s.drained) || keysOf(t).Due(s.timerLimit(watermark)))
 }
 
 // Save implements stage.Stage.
@@ -244,7 +244,7 @@ func (s *Stage) Explain(key []byte) (stage.Pending, bool, error) {
 	}
 	var in instance
 	if key == nil && rows == 0 && t.HasTimers() {
-		next = stage.Pending{Time: t.keys.Earliest(), Text: `No row is waiting, but timers may be set. "gemello pipeline state" lists them.`}
+		next = stage.Pending{Time: keysOf(t).Earliest(), Text: `No row is waiting, but timers may be set. "gemello pipeline state" lists them.`}
 	} else if t.read(key, &in) && len(in.timers) > 0 && in.timers[0].at < next.Time {
 		next = stage.Pending{Time: in.timers[0].at, Text: fmt.Sprintf("The timer %q is set, and may emit a row.", in.timers[0].name)}
 	}

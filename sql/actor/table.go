@@ -19,7 +19,7 @@ type Table struct {
 
 	// keys has encoded instances, which are replaced but never changed. The timer of an entry may be
 	// earlier than necessary, because each postponement of an evicted key would leave a timer on disk.
-	keys     *rowstore.Map[stored]
+	keys     hiddenKeys
 	progress Progress
 	inputEnd windows.Tick
 
@@ -35,6 +35,12 @@ type Table struct {
 	buf []byte
 	err error
 }
+
+// hiddenKeys is a *rowstore.Map. It hides that type from importers, which would compile its
+// generic code again.
+type hiddenKeys any
+
+func keysOf(t *Table) *rowstore.Map[stored] { return t.keys.(*rowstore.Map[stored]) }
 
 type stored struct {
 	value  []byte
@@ -60,17 +66,17 @@ func NewTable(storage stage.Storage, ttl windows.Tick, write func(key, value []b
 }
 
 // Err returns the first error in reading or writing state.
-func (t *Table) Err() error { return cmp.Or(t.err, t.keys.Err()) }
+func (t *Table) Err() error { return cmp.Or(t.err, keysOf(t).Err()) }
 
 // Size reports how much the table holds.
-func (t *Table) Size() stage.Size { return t.keys.Size() }
+func (t *Table) Size() stage.Size { return keysOf(t).Size() }
 
 // Release returns the memory of a table that is thrown away to the budget.
-func (t *Table) Release() { t.keys.Release() }
+func (t *Table) Release() { keysOf(t).Release() }
 
 // read fills in the instance of a key, and reports whether the key exists.
 func (t *Table) read(key []byte, in *instance) bool {
-	e := t.keys.Peek(key)
+	e := keysOf(t).Peek(key)
 	if e == nil {
 		*in = instance{timers: in.timers[:0]}
 		return false
@@ -85,10 +91,10 @@ func (t *Table) put(key []byte, in *instance) {
 	if !in.empty() {
 		t.buf = in.append(t.buf[:0])
 		value = slices.Clone(t.buf)
-	} else if t.keys.Peek(key) == nil {
+	} else if keysOf(t).Peek(key) == nil {
 		return
 	}
-	e, _ := t.keys.Open(key)
+	e, _ := keysOf(t).Open(key)
 	if i := e.Value.change; i > 0 && i <= len(t.changes) && bytes.Equal(t.changes[i-1].key, key) {
 		t.changedBytes += len(value) - len(t.changes[i-1].value)
 		t.changes[i-1].value = value
@@ -96,20 +102,21 @@ func (t *Table) put(key []byte, in *instance) {
 		t.changes = append(t.changes, change{e.Key(), value})
 		t.changedBytes, e.Value.change = t.changedBytes+len(key)+len(value)+changeOverhead, len(t.changes)
 	}
-	if t.set(e, value, in); t.changedBytes > maxChangedBytes {
+	setEntry(t, e, value, in)
+	if t.changedBytes > maxChangedBytes {
 		t.Flush()
 	}
 }
 
 const changeOverhead = 48
 
-func (t *Table) set(e *rowstore.Entry[stored], value []byte, in *instance) {
+func setEntry(t *Table, e *rowstore.Entry[stored], value []byte, in *instance) {
 	if value == nil {
-		t.keys.Delete(e)
+		keysOf(t).Delete(e)
 		return
 	}
 	e.Value.value = value
-	t.keys.SetTimer(e, min(e.Timer(), t.firstTimer(in).at))
+	keysOf(t).SetTimer(e, min(e.Timer(), t.firstTimer(in).at))
 }
 
 // firstTimer returns what is due next for an instance. A timer without a name is the end of state_ttl.
@@ -128,7 +135,7 @@ func (t *Table) firstTimer(in *instance) timer {
 // nextDue looks at the first key that may have a timer before a limit, and fills in its instance. The key
 // is nil if there is none. due is false if the key's timer has been postponed or cleared.
 func (t *Table) nextDue(limit windows.Tick, in *instance) (key []byte, first timer, due bool) {
-	e, at := t.keys.Next(limit)
+	e, at := keysOf(t).Next(limit)
 	if e == nil {
 		return nil, first, false
 	}
@@ -136,7 +143,7 @@ func (t *Table) nextDue(limit windows.Tick, in *instance) (key []byte, first tim
 		return nil, first, false
 	}
 	first = t.firstTimer(in)
-	t.keys.SetTimer(e, first.at) // the timer stays due until its call is complete
+	keysOf(t).SetTimer(e, first.at) // the timer stays due until its call is complete
 	return e.Key(), first, first.at <= at
 }
 
@@ -161,4 +168,4 @@ func (t *Table) Flush() {
 func (t *Table) EndInput(at windows.Tick) { t.inputEnd = at }
 
 // HasTimers reports whether a timer may still fire.
-func (t *Table) HasTimers() bool { return t.keys.Due(rowstore.Never) }
+func (t *Table) HasTimers() bool { return keysOf(t).Due(rowstore.Never) }

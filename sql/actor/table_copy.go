@@ -31,8 +31,8 @@ func (t *Table) Apply(key, value []byte) (err error) {
 	if !ok || value != nil && in.decode(value) != nil {
 		return errRecord
 	}
-	e, _ := t.keys.Open(key)
-	t.set(e, slices.Clone(value), &in)
+	e, _ := keysOf(t).Open(key)
+	setEntry(t, e, slices.Clone(value), &in)
 	return t.Err()
 }
 
@@ -44,7 +44,7 @@ func (t *Table) Save(b windows.Batch) error {
 	}
 	header := appendNumbers([]byte{formatVersion}, t.Synced.Offset, int64(t.Synced.At), int64(t.ttl))
 	b.Set(t.storage.Part(headerPart).Prefix, t.progress.Append(header))
-	return t.keys.Save(b)
+	return keysOf(t).Save(b)
 }
 
 // Load reads the local copy into a new table. The table stays empty if there is no copy, if usable rejects
@@ -63,5 +63,5 @@ func (t *Table) Load(usable func(Synced) bool) error {
 		return err
 	}
 	t.Synced, t.stale = synced, false
-	return t.keys.Load(t.storage.Store)
+	return keysOf(t).Load(t.storage.Store)
 }

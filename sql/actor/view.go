@@ -46,7 +46,7 @@ type Page struct {
 func (t *Table) each(p Page, visit func(key []byte, in *instance)) (next []byte) {
 	keys := []string{string(p.From)}
 	if !p.Exact {
-		keys = t.keys.Keys(string(p.From), string(p.To), p.Keys+1)
+		keys = keysOf(t).Keys(string(p.From), string(p.To), p.Keys+1)
 	}
 	var in instance
 	for i, key := range keys {

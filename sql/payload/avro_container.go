@@ -29,7 +29,7 @@ type containerReader struct {
 	schemas     map[string]*avroType
 	schemaBytes int
 	inflater    inflater
-	zstd        *zstd.Decoder
+	decodeZstd  func(block, dst []byte) ([]byte, error) // nil until a block needs it
 }
 
 // container is the header of a container file.
@@ -168,12 +168,15 @@ func unsnappy(block []byte, limit int) ([]byte, error) {
 const maxZstdWindow = 8 << 20
 
 func (c *containerReader) unzstd(block []byte, limit int) (data []byte, err error) {
-	if c.zstd == nil {
-		if c.zstd, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(maxZstdWindow)); err != nil {
+	if c.decodeZstd == nil {
+		decoder, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(maxZstdWindow))
+		if err != nil {
 			return nil, err
 		}
+		c.decodeZstd = decoder.DecodeAll
 	}
-	if data, err = c.zstd.DecodeAll(block, nil); len(data) > limit || errors.Is(err, zstd.ErrDecoderSizeExceeded) {
+
+	if data, err = c.decodeZstd(block, nil); len(data) > limit || errors.Is(err, zstd.ErrDecoderSizeExceeded) {
 		return nil, errLimit
 	}
 	return data, err

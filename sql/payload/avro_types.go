@@ -170,7 +170,7 @@ func (b *avroBuilder) build(n *avro.SchemaNode, namespace string) *avroType {
 			t.symbols = append(t.symbols, appendString(nil, symbol))
 		}
 	}
-	t.setLogical(n, name)
+	setLogical(t, n, name)
 	return t
 }
 
@@ -182,7 +182,7 @@ func (b *avroBuilder) field(f *avro.SchemaField, i int, namespace string) avroFi
 	return avroField{name: f.Name, prefix: append(appendString(prefix, f.Name), ':'), avroType: b.build(&f.Type, namespace)}
 }
 
-func (t *avroType) setLogical(n *avro.SchemaNode, name string) {
+func setLogical(t *avroType, n *avro.SchemaNode, name string) {
 	connectName, _ := n.Props["connect.name"].(string)
 	scale, err := strconv.ParseInt(fmt.Sprint(n.Props[laxScale]), 10, 32)
 	switch l, known := avroLogicals[cmp.Or(n.LogicalType, connectName)]; {

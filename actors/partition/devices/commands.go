@@ -194,7 +194,7 @@ func (d *Core) endCommands(r *partition.Record, n *Device, ended []device.EndedC
 		}
 		if e.Feedback() {
 			now := r.Arrival.Time()
-			d.feedback.add(now, newFeedbackItem(r.Offset, i, now, device.Feedback{
+			feedbackOf(d).add(now, newFeedbackItem(r.Offset, i, now, device.Feedback{
 				MessageID: e.MessageID, DeviceID: ref.Device, GenerationID: n.Identity.GenerationID, Ended: now, End: e.End,
 			}, e.FeedbackTTL))
 		}

@@ -150,7 +150,7 @@ func TestRulesOfCommandsComeFromTheirRecords(t *testing.T) {
 		t.Fatalf("received %+v", got)
 	}
 	wantErr(t, f.settle("d1", "", got[0].Lock, device.OutcomeAbandon), nil)
-	item := f.core.feedback.items[0]
+	item := feedbackOf(f.core).items[0]
 	if item.End != device.EndDeliveries || item.expires.Sub(item.Ended) != time.Minute {
 		t.Errorf("feedback %+v", item)
 	}
@@ -272,7 +272,7 @@ func TestFeedbackIsReadUnderALock(t *testing.T) {
 	wantErr(t, settle(first.Lock, device.OutcomeComplete), device.ErrLockLost)
 	second := read()
 	wantErr(t, settle(second.Lock, device.OutcomeComplete), nil)
-	if read() != nil || len(f.core.feedback.items) != 0 {
+	if read() != nil || len(feedbackOf(f.core).items) != 0 {
 		t.Error("completed feedback is still there")
 	}
 }
@@ -286,8 +286,8 @@ func TestFeedbackIsBounded(t *testing.T) {
 		}
 		f.apply(device.KindPurge, "d1", "")
 	}
-	if n := len(f.core.feedback.items); n != maxNotices || f.core.feedback.dropped != device.MaxCommands {
-		t.Errorf("%d kept, %d dropped", n, f.core.feedback.dropped)
+	if n := len(feedbackOf(f.core).items); n != maxNotices || feedbackOf(f.core).dropped != device.MaxCommands {
+		t.Errorf("%d kept, %d dropped", n, feedbackOf(f.core).dropped)
 	}
 }
 

@@ -43,8 +43,8 @@ type Core struct {
 	sessions   int64 // persistent ones without a connection
 	cache      documents
 	contents   contents
-	feedback   feedbackQueue
-	files      fileQueue
+	feedback   hiddenNotices
+	files      hiddenNotices
 	due        schedule
 	commands   partition.CommandFigures
 	values     namedValues // beside devices
@@ -116,8 +116,8 @@ func (d *Core) untouch() {
 	clear(d.isTouched)
 	d.touched = d.touched[:0]
 	clear(d.contents.touched)
-	clear(d.feedback.touched)
-	clear(d.files.touched)
+	clear(feedbackOf(d).touched)
+	clear(filesOf(d).touched)
 	clear(d.values.touched)
 }
 
@@ -541,8 +541,8 @@ func (d *Core) Take(next *partition.Effects) *partition.Effects {
 		d.changelog(e, twins, device.ParseKey(key).String(), doc, func(b []byte) []byte { return doc.AppendServiceView(b) })
 	}
 	d.contents.take(e, state)
-	d.feedback.take(e, state)
-	d.files.take(e, state)
+	feedbackOf(d).take(e, state)
+	filesOf(d).take(e, state)
 	d.values.take(d, e, state)
 	d.untouch()
 	return e

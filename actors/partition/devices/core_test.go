@@ -171,11 +171,11 @@ func (f *fleet) all() string {
 			f.queue(&b, &modules[j])
 		}
 	}
-	for i := range f.core.feedback.items {
-		fmt.Fprintf(&b, "feedback %d %x\n", f.core.feedback.items[i].seq, f.core.feedback.items[i].append(nil))
+	for i := range feedbackOf(f.core).items {
+		fmt.Fprintf(&b, "feedback %d %x\n", feedbackOf(f.core).items[i].seq, feedbackOf(f.core).items[i].append(nil))
 	}
-	for i := range f.core.files.items {
-		fmt.Fprintf(&b, "file %d %x\n", f.core.files.items[i].seq, f.core.files.items[i].append(nil))
+	for i := range filesOf(f.core).items {
+		fmt.Fprintf(&b, "file %d %x\n", filesOf(f.core).items[i].seq, filesOf(f.core).items[i].append(nil))
 	}
 	return b.String()
 }

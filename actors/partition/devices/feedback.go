@@ -31,7 +31,7 @@ func newFeedbackItem(offset int64, i int, now time.Time, f device.Feedback, ttl 
 func (d *Core) feedbackRecord(r *partition.Record) error {
 	return d.noticeRecord(r, func(now time.Time, lock string) partition.Reply {
 		b := &device.FeedbackBatch{Lock: lock}
-		d.feedback.receive(now, lock, maxFeedbackBatch, func(f *feedbackItem) {
+		feedbackOf(d).receive(now, lock, maxFeedbackBatch, func(f *feedbackItem) {
 			if len(b.Records) == 0 {
 				b.Enqueued = f.Ended
 			}
@@ -41,13 +41,13 @@ func (d *Core) feedbackRecord(r *partition.Record) error {
 			b = nil
 		}
 		return partition.Reply{Feedback: b}
-	}, d.feedback.settle)
+	}, feedbackOf(d).settle)
 }
 
 // FeedbackOf returns the device under which a record must be appended to read
 // the oldest feedback, or with a lock to settle what is under it.
 func (d *Core) FeedbackOf(now windows.Tick, lock string) (deviceID string, ok bool) {
-	return d.feedback.of(now.Time(), lock)
+	return feedbackOf(d).of(now.Time(), lock)
 }
 
 // feedbackFormat is the version of a stored item.

@@ -43,7 +43,7 @@ func (d *Core) file(r *partition.Record) error {
 		return nil
 	}
 	item.DeviceID, item.Enqueued = string(r.Key), now
-	d.files.add(now, item)
+	filesOf(d).add(now, item)
 	d.reply(r, partition.Reply{})
 	return nil
 }
@@ -51,14 +51,14 @@ func (d *Core) file(r *partition.Record) error {
 // filesRecord handles a record by which a service reads or settles a notice.
 func (d *Core) filesRecord(r *partition.Record) error {
 	return d.noticeRecord(r, func(now time.Time, lock string) (reply partition.Reply) {
-		d.files.receive(now, lock, 1, func(f *fileItem) { reply.File = &device.FileDelivery{Lock: lock, FileNotice: f.FileNotice} })
+		filesOf(d).receive(now, lock, 1, func(f *fileItem) { reply.File = &device.FileDelivery{Lock: lock, FileNotice: f.FileNotice} })
 		return reply
-	}, d.files.settle)
+	}, filesOf(d).settle)
 }
 
 // FileOf is FeedbackOf for notices of files.
 func (d *Core) FileOf(now windows.Tick, lock string) (deviceID string, ok bool) {
-	return d.files.of(now.Time(), lock)
+	return filesOf(d).of(now.Time(), lock)
 }
 
 // fileFormat is the version of a stored item.

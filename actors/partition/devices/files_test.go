@@ -41,10 +41,10 @@ func TestNoticesOfFilesAreReadOneByOneUnderALock(t *testing.T) {
 	} else if err := settle(again.Lock, device.OutcomeComplete); err != nil {
 		t.Error(err)
 	}
-	if len(f.core.files.items) != 1 || settle(first.Lock, device.OutcomeComplete) == nil {
-		t.Errorf("%d wait", len(f.core.files.items))
+	if len(filesOf(f.core).items) != 1 || settle(first.Lock, device.OutcomeComplete) == nil {
+		t.Errorf("%d wait", len(filesOf(f.core).items))
 	}
-	if f.core.files.advance(f.core.Arrival().Time().Add(2 * time.Minute)); len(f.core.files.items) != 0 {
+	if filesOf(f.core).advance(f.core.Arrival().Time().Add(2 * time.Minute)); len(filesOf(f.core).items) != 0 {
 		t.Error("it waits for longer than it was to")
 	}
 }
@@ -56,7 +56,7 @@ func TestNoticesOfFilesSurviveARestartAndALostStore(t *testing.T) {
 	f.flush()
 	want := f.all()
 	f.open(2)
-	if got := f.all(); got != want || len(f.core.files.items) != 1 {
+	if got := f.all(); got != want || len(filesOf(f.core).items) != 1 {
 		t.Errorf("after a restart:\n%s, want\n%s", got, want)
 	}
 	f.store = partitiontest.Memory{}

@@ -108,8 +108,16 @@ type notices[T any, P noticeItem[T]] struct {
 	dropped int64          // for want of room
 }
 
-func newNotices[T any, P noticeItem[T]](letter byte, decode func(int64, []byte) (T, error)) notices[T, P] {
-	return notices[T, P]{letter: letter, decode: decode, changed: map[int64]bool{}, touched: map[int64]bool{}}
+// hiddenNotices is a pointer to notices. It hides that type from importers, which would compile its
+// generic code again.
+type hiddenNotices any
+
+func feedbackOf(d *Core) *feedbackQueue { return d.feedback.(*feedbackQueue) }
+
+func filesOf(d *Core) *fileQueue { return d.files.(*fileQueue) }
+
+func newNotices[T any, P noticeItem[T]](letter byte, decode func(int64, []byte) (T, error)) *notices[T, P] {
+	return &notices[T, P]{letter: letter, decode: decode, changed: map[int64]bool{}, touched: map[int64]bool{}}
 }
 
 func (q *notices[T, P]) mark(seq int64) { q.changed[seq], q.touched[seq] = true, true }

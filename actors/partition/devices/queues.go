@@ -43,13 +43,13 @@ func (d *Core) loadQueues() error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(d.feedback.load(d.o.State), d.files.load(d.o.State))
+	return errors.Join(feedbackOf(d).load(d.o.State), filesOf(d).load(d.o.State))
 }
 
 // restoreQueues takes a record of the state topic that is not of a device.
 func (d *Core) restoreQueues(key string, value []byte) (ok bool, err error) {
-	if ok, err = d.feedback.restoreTopic(key, value); !ok {
-		ok, err = d.files.restoreTopic(key, value)
+	if ok, err = feedbackOf(d).restoreTopic(key, value); !ok {
+		ok, err = filesOf(d).restoreTopic(key, value)
 	}
 	switch {
 	case ok:

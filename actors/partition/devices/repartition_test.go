@@ -82,12 +82,12 @@ func (h *rollout) describe() string {
 				fmt.Fprintf(&b, "%q %q\n", key, f.state[key])
 			}
 		}
-		for _, item := range f.core.feedback.items {
+		for _, item := range feedbackOf(f.core).items {
 			if item.DeviceID == id {
 				fmt.Fprintf(&b, "feedback %+v\n", item.Feedback)
 			}
 		}
-		for _, item := range f.core.files.items {
+		for _, item := range filesOf(f.core).items {
 			if item.DeviceID == id {
 				fmt.Fprintf(&b, "upload %s %s\n", id, item.BlobName)
 			}
@@ -222,7 +222,7 @@ func TestMergedPartitionsKeepNotificationsBeyondTheLimit(t *testing.T) {
 		}
 	}
 	h, report := h.repartitioned(1)
-	if kept := len(h.cores[0].core.files.items); kept != maxNotices+2 || report.ExcessNotifications != 2 {
+	if kept := len(filesOf(h.cores[0].core).items); kept != maxNotices+2 || report.ExcessNotifications != 2 {
 		t.Errorf("%d notifications are kept; the report is %+v", kept, report)
 	}
 }

@@ -39,8 +39,8 @@ func (d *Core) Save(b windows.Batch) error {
 		b.Set(deviceKey(key), v)
 	}
 	d.contents.save(b)
-	d.feedback.save(b)
-	d.files.save(b)
+	feedbackOf(d).save(b)
+	filesOf(d).save(b)
 	d.values.save(b)
 	d.activity.save(b)
 	d.cache.saved()

@@ -155,7 +155,7 @@ func (r *Registry) plan(ctx context.Context, values map[string][]byte, rule *ala
 	if how.Mute > 0 {
 		next.MutedUntil = next.Applied.Add(how.Mute)
 	}
-	effect, entries, err := r.collection().Put(ctx, values, rule.Name, *next, how.By)
+	effect, entries, err := collection(r).Put(ctx, values, rule.Name, *next, how.By)
 	if err := cmp.Or(err, r.checkSinks(ctx, values, rule), checkPatternBytes(values, rule)); err != nil {
 		return Applied{}, nil, err
 	}

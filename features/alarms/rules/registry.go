@@ -111,12 +111,12 @@ func (r *Registry) notFound(name string) error {
 // Delete deletes a rule. The alarm engine then clears the rule's alarms.
 func (r *Registry) Delete(ctx context.Context, name string, by device.Audit) error {
 	return r.o.Settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
-		_, entries, err := r.collection().Delete(ctx, values, name, by)
+		_, entries, err := collection(r).Delete(ctx, values, name, by)
 		return entries, err
 	})
 }
 
 // Source lists the rules as resources.
 func (r *Registry) Source() resource.Source {
-	return r.collection().Source(r.o.Settings, users.ReadHub)
+	return collection(r).Source(r.o.Settings, users.ReadHub)
 }

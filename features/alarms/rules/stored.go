@@ -53,7 +53,7 @@ func ETag(s *alarm.Stored) string {
 	return resource.Sum(value)
 }
 
-func (r *Registry) collection() *settings.Collection[alarm.Stored] {
+func collection(r *Registry) *settings.Collection[alarm.Stored] {
 	return &settings.Collection[alarm.Stored]{
 		Kind: resource.Alarm, Prefix: settings.AlarmRule, Object: "alarm-rules/", Action: "put", Limit: MaxRules,
 		Full:     refusef("name", "the hub already has %d alarm rules, which is the limit; delete a rule first, or let one rule compare with a limit in each device's twin", MaxRules),

@@ -112,12 +112,12 @@ func (s *session) writeWithout(ctx context.Context, f *manifest.File, old manife
 	}
 	return s.writeFile(ctx, f, func(w io.Writer) (rowfile.Summary, error) {
 		options.Fields = s.planColumns(sample)
-		return s.copyRows(ctx, rowfile.NewWriter(w, options), old, func(row *history.Row) (bool, error) { return !drop(row), nil })
+		return copyRows(ctx, s, rowfile.NewWriter(w, options), old, func(row *history.Row) (bool, error) { return !drop(row), nil })
 	})
 }
 
 // copyRows writes those rows of a file that edit keeps, and closes the writer.
-func (s *session) copyRows(ctx context.Context, out *rowfile.Writer, f manifest.File, edit func(*history.Row) (keep bool, _ error)) (rowfile.Summary, error) {
+func copyRows(ctx context.Context, s *session, out *rowfile.Writer, f manifest.File, edit func(*history.Row) (keep bool, _ error)) (rowfile.Summary, error) {
 	err := s.eachRow(ctx, f, rowsOf(nil, history.AllColumns), func(row *history.Row) error {
 		if keep, err := edit(row); !keep || err != nil {
 			return err

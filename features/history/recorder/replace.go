@@ -167,7 +167,7 @@ func (r *replacer) rereadFile(ctx context.Context, f *manifest.File) error {
 	err = s.writeFile(ctx, &draft, func(w io.Writer) (rowfile.Summary, error) {
 		out := rowfile.NewWriter(w, rowfile.WriterOptions{BinaryKeys: old.BinaryKeys, Readings: true, Fast: true})
 		var selected int64
-		return s.copyRows(ctx, out, old, func(row *history.Row) (keep bool, err error) {
+		return copyRows(ctx, s, out, old, func(row *history.Row) (keep bool, err error) {
 			if r.selects(&old, row) {
 				selected++
 				if selected == alreadyRead {

@@ -53,12 +53,12 @@ func (c *column) open(f *File, group parquet.RowGroup) (err error) {
 	}
 	c.r, c.rows = f.r, group.NumRows()
 	c.page, c.first, c.end, c.loaded, c.window = -1, 0, 0, false, c.window[:0]
-	c.dictionaryAt, c.hasDictionary = f.metadataOf(group, c.index).DictionaryPageOffset, false
+	c.dictionaryAt, c.hasDictionary = metadataOf(f, group, c.index).DictionaryPageOffset, false
 	return nil
 }
 
-func (f *File) metadataOf(group parquet.RowGroup, column int) *format.ColumnMetaData {
-	return &f.parsed.Metadata().RowGroups[slices.Index(f.parsed.RowGroups(), group)].Columns[column].MetaData
+func metadataOf(f *File, group parquet.RowGroup, column int) *format.ColumnMetaData {
+	return &parsedOf(f).Metadata().RowGroups[slices.Index(parsedOf(f).RowGroups(), group)].Columns[column].MetaData
 }
 
 // loadDictionary reads a dictionary of texts, unless that has been done.

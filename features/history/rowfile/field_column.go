@@ -32,7 +32,7 @@ func (c *fieldColumn) open(f *File, group parquet.RowGroup) (err error) {
 		return damaged("%v", err)
 	}
 	c.indexedPages = 0 // the header of a page has its encoding too, but no checksum
-	for _, pages := range f.metadataOf(group, c.index).EncodingStats {
+	for _, pages := range metadataOf(f, group, c.index).EncodingStats {
 		if pages.Encoding == format.RLEDictionary {
 			c.indexedPages = int(pages.Count)
 		}

@@ -80,15 +80,15 @@ func readFields(f *parquet.File) *storedFields {
 		return nil
 	}
 	s := &storedFields{}
-	s.add(group)
+	addStoredFields(s, group)
 	s.layout = shred.NewLayout(s.list)
 	return s
 }
 
-func (s *storedFields) add(c *parquet.Column) {
+func addStoredFields(s *storedFields, c *parquet.Column) {
 	if !c.Leaf() {
 		for _, child := range c.Columns() {
-			s.add(child)
+			addStoredFields(s, child)
 		}
 		return
 	}

@@ -213,7 +213,7 @@ func TestAColumnGivesUpItsDictionaryWhenTheValuesStopRepeating(t *testing.T) {
 	data, s := writeFields(t, rows)
 	f := open(t, data, s)
 	for i, field := range f.Fields() {
-		if pages := f.metadataOf(f.parsed.RowGroups()[0], f.fields.first+i).EncodingStats; len(pages) != 3 || field.Path[0] == "unique" && pages[1].Count != 1 {
+		if pages := metadataOf(f, parsedOf(f).RowGroups()[0], f.fields.first+i).EncodingStats; len(pages) != 3 || field.Path[0] == "unique" && pages[1].Count != 1 {
 			t.Errorf("the column %v has the pages %v", field, pages)
 		}
 	}

@@ -26,10 +26,16 @@ type File struct {
 	name    string
 	r       io.ReaderAt
 	summary Summary
-	parsed  *parquet.File // reads only the footer, which is in memory
+	parsed  hiddenFile    // reads only the footer, which is in memory
 	fields  *storedFields // nil if the file has no columns for fields
 	buffers *Buffers      // may be nil
 }
+
+// hiddenFile is a *parquet.File. It hides that type from importers, which would compile its
+// generic code again.
+type hiddenFile any
+
+func parsedOf(f *File) *parquet.File { return f.parsed.(*parquet.File) }
 
 // Open reads the footer of a file, with a single read. The name is used in errors, which have the
 // type [*history.FileError].
@@ -57,15 +63,17 @@ func (f *File) readFooter() (err error) {
 	if err != nil {
 		return damaged("%v", err)
 	}
-	if version, _ := f.parsed.Lookup(formatKey); version != plainVersion && version != readingsVersion {
+	if version, _ := parsedOf(f).Lookup(formatKey); version != plainVersion && version != readingsVersion {
 		return fmt.Errorf("the file has the unknown format version %.20q; upgrade this node", version)
 	}
-	f.fields = readFields(f.parsed)
+	f.fields = readFields(parsedOf(f))
 	return nil
 }
 
 // HasReadings reports whether the file has the column of readings.
-func (f *File) HasReadings() bool { return f.parsed.Root().Column(columnNames[readingsColumn]) != nil }
+func (f *File) HasReadings() bool {
+	return parsedOf(f).Root().Column(columnNames[readingsColumn]) != nil
+}
 
 func (f *File) wrap(err error) error { return &history.FileError{Name: f.name, Err: err} }
 
@@ -87,7 +95,7 @@ func (f *File) MemoryBytes() int64 { return 16<<10 + 6*f.summary.FooterBytes }
 func (f *File) Parts(filter history.Filter) []history.Part {
 	var parts []history.Part
 	var last *part
-	for _, group := range f.parsed.RowGroups() {
+	for _, group := range parsedOf(f).RowGroups() {
 		oldest, newest := timeBounds(group)
 		if newest < filter.From || oldest >= filter.To || !mayHoldKeys(group, filter.Keys) {
 			continue
@@ -139,8 +147,8 @@ type part struct {
 func (p *part) Info() history.PartInfo { return p.info }
 
 func (p *part) Scan(ctx context.Context, visit func(*history.Batch) error) error {
-	s := p.file.buffers.get()
-	defer p.file.buffers.put(s)
+	s := getScanner(p.file.buffers)
+	defer putScanner(p.file.buffers, s)
 	s.begin(p.file, p.groups, p.filter, scanReadAhead)
 	for {
 		batch, err := s.next(ctx)

@@ -26,7 +26,7 @@ func Merge(ctx context.Context, w io.Writer, files []*File, fields shred.Plan) (
 	var open cursors
 	for _, f := range files {
 		c := new(cursor)
-		c.scanner.begin(f, f.parsed.RowGroups(), all, mergeReadAhead)
+		c.scanner.begin(f, parsedOf(f).RowGroups(), all, mergeReadAhead)
 		if more, err := c.advance(ctx); err != nil {
 			return Summary{}, err
 		} else if more {

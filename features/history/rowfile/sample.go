@@ -41,7 +41,7 @@ func SampleOf(ctx context.Context, files ...*File) (*shred.Sample, error) {
 	s := new(scanner)
 	var before int64 // the rows of the earlier row groups
 	for _, f := range files {
-		for _, group := range f.parsed.RowGroups() {
+		for _, group := range parsedOf(f).RowGroups() {
 			s.begin(f, []parquet.RowGroup{group}, filter, keyReadAhead)
 			if err := s.beginGroup(); err != nil {
 				return nil, f.wrap(err)

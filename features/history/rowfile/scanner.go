@@ -47,7 +47,7 @@ type scanner struct {
 // more time on allocating pages than on decoding them. The zero value is ready to use.
 type Buffers struct{ scanners sync.Pool }
 
-func (b *Buffers) get() *scanner {
+func getScanner(b *Buffers) *scanner {
 	if b != nil {
 		if s, ok := b.scanners.Get().(*scanner); ok {
 			return s
@@ -56,7 +56,7 @@ func (b *Buffers) get() *scanner {
 	return new(scanner)
 }
 
-func (b *Buffers) put(s *scanner) {
+func putScanner(b *Buffers, s *scanner) {
 	if b != nil {
 		b.scanners.Put(s)
 	}
