@@ -58,19 +58,13 @@ func stepLine(s *device.TwinStep) []byte {
 	return rest.Marshal(out)
 }
 
-// span is a stretch of time; zero ends are open.
-type span struct{ from, to time.Time }
-
-func spanOf(q url.Values) (s span, err error) {
-	for _, f := range []struct {
-		name string
-		to   *time.Time
-	}{{"from", &s.from}, {"to", &s.to}} {
-		if *f.to, err = rest.TimeOf(q, f.name); err != nil {
-			return s, err
-		}
+// boundsOf parses the parameters from and to. A time that is not given is zero.
+func boundsOf(q url.Values) (from, to time.Time, err error) {
+	if from, err = rest.TimeOf(q, "from"); err != nil {
+		return from, to, err
 	}
-	return s, nil
+	to, err = rest.TimeOf(q, "to")
+	return from, to, err
 }
 
 // twinHistory streams the changes of a device.
@@ -79,13 +73,13 @@ func (a *Admin) twinHistory(_ context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	s, err := spanOf(c.R.URL.Query())
+	from, to, err := boundsOf(c.R.URL.Query())
 	if err != nil {
 		return err
 	}
 	w := newLineWriter(c)
 	_, err = a.twinSteps(c, id, func(step *device.TwinStep) error {
-		if step.Time.Before(s.from) || !s.to.IsZero() && step.Time.After(s.to) {
+		if step.Time.Before(from) || (!to.IsZero() && step.Time.After(to)) {
 			return nil
 		}
 		return w.line(stepLine(step))
@@ -171,14 +165,14 @@ func (a *Admin) twinDiff(_ context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	s, err := spanOf(c.R.URL.Query())
+	from, to, err := boundsOf(c.R.URL.Query())
 	if err != nil {
 		return err
 	}
-	if s.from.IsZero() {
+	if from.IsZero() {
 		return fmt.Errorf("%w: the parameter 'from' is required", device.ErrArgument)
 	}
-	found, err := a.past(c, id, until(s.from), until(s.to))
+	found, err := a.past(c, id, until(from), until(to))
 	if err != nil {
 		return err
 	}

@@ -49,6 +49,12 @@ func (s Span) ToMillis() int64 {
 	return s.Until.Millis() + 1
 }
 
+// WithFromMillis returns the same milliseconds with another first millisecond.
+func (s Span) WithFromMillis(from int64) Span { return SpanOfMillis(from, s.ToMillis()) }
+
+// WithToMillis returns the same milliseconds with another end, which is not included.
+func (s Span) WithToMillis(to int64) Span { return SpanOfMillis(s.FromMillis(), to) }
+
 // HasMillis reports whether the start of a Unix millisecond is in the span.
 func (s Span) HasMillis(ms int64) bool {
 	return s.Has(TickOfMillis(min(max(ms, leastMillis), greatestMillis)))

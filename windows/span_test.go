@@ -133,6 +133,9 @@ func TestSpanOfMillisKeepsItsBounds(t *testing.T) {
 			if s.FromMillis() != from || s.ToMillis() != to || s.IsEmpty() != (from >= to) {
 				t.Errorf("[%d, %d) became %d, which is [%d, %d)", from, to, s, s.FromMillis(), s.ToMillis())
 			}
+			if (Span{}).WithFromMillis(from).WithToMillis(to) != s {
+				t.Errorf("[%d, %d) differs if its bounds are set one by one", from, to)
+			}
 			if from < to && BetweenMillis(from, s.LastMillis()) != s {
 				t.Errorf("[%d, %d) has the last millisecond %d", from, to, s.LastMillis())
 			}

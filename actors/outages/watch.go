@@ -45,23 +45,23 @@ type Options struct {
 // Watch is what one node knows about the hub's outages. It is safe for concurrent use.
 type Watch struct {
 	o      Options
-	stored *settings.View[[]period]
-	lost   *settings.View[[]period] // by the last setback of the log
-	ended  chan struct{}            // holds a token after the end of an outage
+	stored *settings.View[[]windows.Span]
+	lost   *settings.View[[]windows.Span] // by the last setback of the log
+	ended  chan struct{}                  // holds a token after the end of an outage
 
 	mu    sync.Mutex
-	alive int64    // the newest sign of life, in Unix milliseconds
-	deaf  bool     // the time since alive is an outage, however short it is
-	told  int64    // the latest end that an actor has got for an outage that was still open
-	noted []period // the outages that this process has seen; the slice is replaced, never changed
+	alive int64          // the newest sign of life, in Unix milliseconds
+	deaf  bool           // the time since alive is an outage, however short it is
+	told  int64          // the latest end that an actor has got for an outage that was still open
+	noted []windows.Span // the outages that this process has seen; the slice is replaced, never changed
 }
 
 // NewWatch returns a watch whose last sign of life has a given time.
 func NewWatch(o Options, alive time.Time) *Watch {
-	stored := settings.NewView(o.Settings, settings.Outages, func(values map[string][]byte, _ []period) []period {
+	stored := settings.NewView(o.Settings, settings.Outages, func(values map[string][]byte, _ []windows.Span) []windows.Span {
 		return decode(values[settings.Outages])
 	})
-	lost := settings.NewView(o.Settings, settings.Setback, func(values map[string][]byte, _ []period) []period {
+	lost := settings.NewView(o.Settings, settings.Setback, func(values map[string][]byte, _ []windows.Span) []windows.Span {
 		return lostBy(values[settings.Setback])
 	})
 	return &Watch{o: o, stored: stored, lost: lost, ended: make(chan struct{}, 1), alive: min(alive.UnixMilli(), o.Now().UnixMilli())}
@@ -69,12 +69,12 @@ func NewWatch(o Options, alive time.Time) *Watch {
 
 // lostBy returns the period whose messages a setback of the log has lost (docs/internals/formats/setbacks.md).
 // The signs of life do not show that period, because the hub did take the messages.
-func lostBy(setback []byte) []period {
+func lostBy(setback []byte) []windows.Span {
 	var s struct{ Kept, Found int64 }
 	if json.Unmarshal(setback, &s) != nil || s.Found == 0 {
 		return nil
 	}
-	return []period{{cmp.Or(s.Kept, s.Found-1), s.Found}}
+	return []windows.Span{outage(cmp.Or(s.Kept, s.Found-1), s.Found)}
 }
 
 // Deaf notes that the hub cannot take messages. The outage lasts until the next sign of life.
@@ -97,7 +97,7 @@ func (w *Watch) Alive(sign time.Time) {
 	if w.interrupted(at) {
 		// A sign is seen a little late. With an end before told, a backfill would fire a timer earlier.
 		at = max(at, min(w.told, now))
-		w.noted = merge(w.noted, []period{{w.alive, at}})
+		w.noted = merge(w.noted, outage(w.alive, at))
 		pause.Wake(w.ended)
 	}
 	w.alive, w.deaf = at, false
@@ -113,18 +113,21 @@ func (w *Watch) interrupted(until int64) bool {
 // outage that has not ended yet counts until now, so a timer that fires before the watch has seen the
 // hub's return is not misled.
 func (w *Watch) ListeningSince(t windows.Tick) windows.Tick {
-	stored, lost, at, now := w.stored.Get(), w.lost.Get(), t.Millis(), w.o.Now().UnixMilli()
+	stored, lost := w.stored.Get(), w.lost.Get()
+	at, now := t.Millis(), w.o.Now().UnixMilli()
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if at > w.alive && w.interrupted(now) {
 		w.told = max(w.told, now)
 		return windows.TickOfMillis(now)
 	}
+
 	var since int64
-	for _, list := range [...][]period{stored, lost, w.noted} {
+	for _, list := range [...][]windows.Span{stored, lost, w.noted} {
 		for _, p := range list {
-			if p.From < at && p.To <= now+mostSkew.Milliseconds() {
-				since = max(since, p.To)
+			if p.FromMillis() < at && p.LastMillis() <= now+mostSkew.Milliseconds() {
+				since = max(since, p.LastMillis())
 			}
 		}
 	}
@@ -133,7 +136,7 @@ func (w *Watch) ListeningSince(t windows.Tick) windows.Tick {
 
 // Store writes the outages that this process has seen to the settings, until ctx ends.
 func (w *Watch) Store(ctx context.Context) error {
-	var written []period
+	var written []windows.Span
 	for {
 		select {
 		case <-ctx.Done():
@@ -147,7 +150,7 @@ func (w *Watch) Store(ctx context.Context) error {
 		if slices.Equal(noted, written) || !w.o.Wanted() {
 			continue
 		}
-		err := w.o.Settings.Note(ctx, settings.Outages, func(old []byte) ([]byte, error) { return encode(merge(decode(old), noted)), nil })
+		err := w.o.Settings.Note(ctx, settings.Outages, func(old []byte) ([]byte, error) { return encode(merge(decode(old), noted...)), nil })
 		if err == nil {
 			written = noted
 		} else if ctx.Err() == nil {

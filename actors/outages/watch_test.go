@@ -137,7 +137,7 @@ func TestTheRecordKeepsTheNewestOutages(t *testing.T) {
 	for i := range int64(maxPeriods + 10) {
 		value = Restored(value, time.UnixMilli(10*i), time.UnixMilli(10*i+5)).Value
 	}
-	if got := decode(value); len(got) != maxPeriods || got[0] != (period{100, 105}) {
+	if got := decode(value); len(got) != maxPeriods || got[0] != outage(100, 105) {
 		t.Errorf("got %d outages, the first %v", len(got), got[0])
 	}
 }

@@ -18,9 +18,9 @@ func slight(v windows.Verdict, event, ts windows.Tick) bool {
 // many of them. That matters only if a record moves into another window. Sliding windows, sessions,
 // joins and analytic functions have no fixed edges, and tolerate a tenth of their duration.
 type leeway struct {
-	fixed  []*windows.Window // the tumbling and hopping windows that see the times of records
-	limit  windows.Tick      // what the other operators tolerate
-	lo, hi windows.Tick      // (lo, hi] has no edge; it is kept because a calendar's edges are slow to find
+	fixed []*windows.Window // the tumbling and hopping windows that see the times of records
+	limit windows.Tick      // what the other operators tolerate
+	slice windows.Span      // has no edge; it is kept because a calendar's edges are slow to find
 }
 
 // newLeeway returns the leeway for the records that a segment reads.
@@ -55,12 +55,13 @@ func readsWindows(q *sql.Query) bool {
 
 // allows reports whether a record can move forward from event to ts without a remark.
 func (l *leeway) allows(event, ts windows.Tick) bool {
-	if ts <= l.lo || ts > l.hi {
-		l.lo, l.hi = windows.MinTick, windows.MaxTick
+	if !l.slice.Has(ts) {
+		l.slice = windows.Span{After: windows.MinTick, Until: windows.MaxTick}
 		for _, w := range l.fixed {
 			lo, hi := w.Slice(ts)
-			l.lo, l.hi = max(l.lo, lo), min(l.hi, hi)
+			l.slice = l.slice.Common(windows.Span{After: lo, Until: hi})
 		}
 	}
-	return event > l.lo && ts-event < l.limit
+
+	return event > l.slice.After && ts-event < l.limit
 }
