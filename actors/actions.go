@@ -11,7 +11,7 @@ import (
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/settings"
-	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/catalog"
 )
 
 // ActionsReady returns an error while a node of the hub may run a build that cannot drop repeated
@@ -64,8 +64,8 @@ func (n *Node) actionFlows() *actionFlows {
 	}
 	c.newest = &actionFlows{version: version, plan: plan, urgency: n.urgency()}
 	if topics := n.settings.ActionTopics(); len(topics) > 0 {
-		flows := n.Flows()
-		upstream := reachable(topics, flows, func(f streams.Flow) (string, string) { return f.Into, f.From })
+		flows := n.Catalog.Flows()
+		upstream := reachable(topics, flows, func(f catalog.Flow) (string, string) { return f.Into, f.From })
 		c.newest.toActions = map[string]time.Time{}
 		for _, f := range flows {
 			// Of several queries that write one topic, the oldest counts, so that no live row is ignored.
@@ -74,7 +74,7 @@ func (n *Node) actionFlows() *actionFlows {
 			}
 		}
 		twins := append(twinChangeTopics(&plan.Routing), n.topics.Events, n.topics.Twins)
-		c.newest.fromTwins = reachable(twins, append(flows, n.AlarmFlows()...), func(f streams.Flow) (string, string) { return f.From, f.Into })
+		c.newest.fromTwins = reachable(twins, append(flows, n.Catalog.AlarmFlows()...), func(f catalog.Flow) (string, string) { return f.From, f.Into })
 	}
 	return c.newest
 }
@@ -89,7 +89,7 @@ func twinChangeTopics(r *devices.Routing) []string {
 
 // reachable returns the given topics and all topics that a chain of flows leads to. step gives the
 // direction in which a flow is followed.
-func reachable(topics []string, flows []streams.Flow, step func(streams.Flow) (from, to string)) map[string]bool {
+func reachable(topics []string, flows []catalog.Flow, step func(catalog.Flow) (from, to string)) map[string]bool {
 	next := map[string][]string{}
 	for _, f := range flows {
 		from, to := step(f)

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/change"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/windows"
 )
@@ -22,7 +22,7 @@ func TestBackfillLeavesOutOnlyTheWindowsWithImports(t *testing.T) {
 	}
 	d := counts("p", "other", 10)
 	d.Query += " " + counts("q", "devices", 10).Query
-	h.store(streams.How{From: base, Imported: []windows.Span{windows.Between(at(-900), at(-800)), windows.Between(at(25), at(31))}}, d)
+	h.store(change.How{From: base, Imported: []windows.Span{windows.Between(at(-900), at(-800)), windows.Between(at(25), at(31))}}, d)
 
 	run := h.node.SharedSettings().Course("p").Current
 	var skipped []string
@@ -71,7 +71,7 @@ func TestAQuietPartitionCostsABackfillOnlyTheExpiredWindows(t *testing.T) {
 		}
 		must(h.log.DeleteRecords(t.Context(), topic, 1, 1))
 
-		h.store(streams.How{From: time.Now().Add(-50 * time.Hour)}, counts(topic+"-counts", topic, 10))
+		h.store(change.How{From: time.Now().Add(-50 * time.Hour)}, counts(topic+"-counts", topic, 10))
 		if run := h.node.SharedSettings().Course(topic + "-counts").Current; run.SkipsPartial != (topic == "young") {
 			t.Errorf("%s: the backfill leaves out %v", topic, run.Partial)
 		}

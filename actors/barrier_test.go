@@ -11,7 +11,7 @@ import (
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/settings"
-	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/change"
 	"github.com/gemello/gemello/cluster/peers"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/hubtest"
@@ -111,7 +111,7 @@ func TestTheBarrierWaitsForTheLastNodeOfAnEarlierBuild(t *testing.T) {
 	// The old node would read the payloads of such a pipeline as JSON.
 	csv := pipeline.Default()
 	csv.Name, csv.Query, csv.Format = "csv", countByDevice, pipeline.CSV
-	if _, err := h.node.ApplyAs(t.Context(), device.Audit{}, streams.How{}, csv); !errors.Is(err, pipeline.ErrDefinition) || !strings.Contains(err.Error(), "until all nodes are upgraded") {
+	if _, err := h.node.ApplyAs(t.Context(), device.Audit{}, change.How{}, csv); !errors.Is(err, pipeline.ErrDefinition) || !strings.Contains(err.Error(), "until all nodes are upgraded") {
 		t.Errorf("a pipeline over CSV while a node runs an earlier build: %v", err)
 	}
 	// It would also send to all partitions of the shuffle topic.

@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/change"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -143,7 +144,7 @@ func (h *harness) caughtUp(name string) streams.Status {
 	})
 }
 
-func (h *harness) store(how streams.How, defs ...pipelines.Definition) {
+func (h *harness) store(how change.How, defs ...pipelines.Definition) {
 	h.t.Helper()
 	if err := h.node.StorePipelines(h.t.Context(), device.Audit{}, how, defs...); err != nil {
 		h.t.Fatal(err)
@@ -168,7 +169,7 @@ func TestBackfillsAndEditsAreExactThroughCrashes(t *testing.T) {
 			options := actors.Options{FlushRecords: 150, PipelineDelay: 100 * time.Microsecond, ReleaseTimeout: time.Millisecond}
 			n, second := r.run(t.TempDir(), options), 0
 			defer func() { n.end() }()
-			r.store(streams.How{}, shaped("model-", 0)...)
+			r.store(change.How{}, shaped("model-", 0)...)
 			r.caughtUp("model-partials")
 			for ; second < 100; second += 10 {
 				r.send(rng, 40, second)
@@ -189,11 +190,11 @@ func TestBackfillsAndEditsAreExactThroughCrashes(t *testing.T) {
 				r.send(rng, 20, second)
 				r.state(n, "pipelines", "running", 4)
 			}
-			r.store(streams.How{FromStart: true}, shaped("", 1)...)
+			r.store(change.How{FromStart: true}, shaped("", 1)...)
 			crash()
 			crash()
 			for version := 2; version <= 3; version++ {
-				r.store(streams.How{}, shaped("", version)...)
+				r.store(change.How{}, shaped("", version)...)
 				crash()
 				for shape := range shapes {
 					r.status(shape, "has a switch time", func(s *streams.Status) bool { return s.State != streams.StateSwitching })
@@ -224,7 +225,7 @@ func TestBackfillsAndEditsAreExactThroughFailovers(t *testing.T) {
 	s := &hubtest.Cluster{T: t, Addr: r.addr, Log: r.log, Nodes: map[string]*actors.Node{}, Standbys: 1}
 	s.StartTogether("a", "b")
 	r.node = s.Nodes["a"]
-	r.store(streams.How{}, shaped("model-", 0)...)
+	r.store(change.How{}, shaped("model-", 0)...)
 	second := 0
 	send := func(rounds int) {
 		for range rounds {
@@ -234,13 +235,13 @@ func TestBackfillsAndEditsAreExactThroughFailovers(t *testing.T) {
 	}
 	send(8)
 	r.caughtUp("model-partials")
-	r.store(streams.How{FromStart: true}, shaped("", 1)...)
+	r.store(change.How{FromStart: true}, shaped("", 1)...)
 	send(2)
 	r.caughtUp("rows")
-	r.store(streams.How{}, shaped("", 2)...)
+	r.store(change.How{}, shaped("", 2)...)
 	send(2)
 	r.caughtUp("rows")
-	r.store(streams.How{}, shaped("", 3)...)
+	r.store(change.How{}, shaped("", 3)...)
 	s.Stop("b")
 	send(4)
 	r.sameRows("", r.finish(rng, second))
@@ -327,19 +328,19 @@ func TestPipelinesStartInThePastAndChangeWithoutAGap(t *testing.T) {
 			}
 			// The records come first, so that the idle clock cannot advance before the core has read them.
 			h.old(topic, base, 1, 11, 12, 21, 22, 23, 31, 32, 33, 34)
-			h.store(streams.How{}, counts(topic+"-live", topic, 10))
+			h.store(change.How{}, counts(topic+"-live", topic, 10))
 			h.caughtUp(topic + "-live")
 			test(t, &h)
 		})
 	}
-	apply := func(h *harness, how streams.How, d pipelines.Definition) (streams.Applied, error) {
+	apply := func(h *harness, how change.How, d pipelines.Definition) (change.Applied, error) {
 		list, err := h.node.ApplyAs(h.t.Context(), device.Audit{}, how, d)
 		if err != nil {
-			return streams.Applied{}, err
+			return change.Applied{}, err
 		}
 		return list[0], nil
 	}
-	must := func(h *harness, how streams.How, d pipelines.Definition, kind string) streams.Applied {
+	must := func(h *harness, how change.How, d pipelines.Definition, kind string) change.Applied {
 		h.t.Helper()
 		a, err := apply(h, how, d)
 		if err != nil {
@@ -348,7 +349,7 @@ func TestPipelinesStartInThePastAndChangeWithoutAGap(t *testing.T) {
 		wantStart(h.t, a, kind)
 		return a
 	}
-	refused := func(h *harness, how streams.How, d pipelines.Definition, text string) {
+	refused := func(h *harness, how change.How, d pipelines.Definition, text string) {
 		h.t.Helper()
 		if _, err := apply(h, how, d); !errors.Is(err, pipelines.ErrDefinition) || !strings.Contains(err.Error(), text) {
 			h.t.Errorf("got %v, want an error with %q", err, text)
@@ -363,30 +364,30 @@ func TestPipelinesStartInThePastAndChangeWithoutAGap(t *testing.T) {
 	}
 
 	run("from", func(t *testing.T, h *harness) {
-		from := streams.How{From: base.Add(25 * time.Second)}
-		must(h, from, counts("past", "from", 10), streams.StartPast)
-		must(h, from, counts("past", "from", 10), streams.StartGoesOn)
+		from := change.How{From: base.Add(25 * time.Second)}
+		must(h, from, counts("past", "from", 10), change.StartPast)
+		must(h, from, counts("past", "from", 10), change.StartGoesOn)
 		refused(h, from, counts("from-live", "from", 10), "--restart")
-		refused(h, streams.How{From: time.Now().Add(time.Hour)}, counts("future", "from", 10), "future")
-		must(h, streams.How{}, counts("joined", "from", 10), streams.StartPosition)
+		refused(h, change.How{From: time.Now().Add(time.Hour)}, counts("future", "from", 10), "future")
+		must(h, change.How{}, counts("joined", "from", 10), change.StartPosition)
 		h.old("from", base, 35, 41)
 		h.wantCounts("past", "30:3 40:5")
 		h.wantCounts("joined", "40:1")
 		if partial(h, "past", 30) || !partial(h, "joined", 40) || partial(h, "joined", 50) {
 			t.Error("only the first window of the pipeline without a start in the past is partial")
 		}
-		must(h, streams.How{FromStart: true, Restart: true}, counts("joined", "from", 10), streams.StartPast)
+		must(h, change.How{FromStart: true, Restart: true}, counts("joined", "from", 10), change.StartPast)
 		h.wantCounts("joined", "40:1 10:1 20:2 30:3 40:5")
 	})
 
 	run("resize", func(t *testing.T, h *harness) {
-		a := must(h, streams.How{}, counts("resize-live", "resize", 20), streams.StartSwitch)
+		a := must(h, change.How{}, counts("resize-live", "resize", 20), change.StartSwitch)
 		if want := windows.TickOf(base.Add(40 * time.Second)); a.Handover == nil || a.Handover.At != want {
 			t.Errorf("the switch is %+v, want the common edge %s", a.Handover, want)
 		}
 		h.old("resize", base, 35, 41, 51, 61)
 		h.wantCounts("resize-live", "10:1 20:2 30:3 40:5 60:2")
-		must(h, streams.How{}, counts("resize-live", "resize", 5), streams.StartSwitch)
+		must(h, change.How{}, counts("resize-live", "resize", 5), change.StartSwitch)
 		h.old("resize", base, 62, 66)
 		h.wantCounts("resize-live", "10:1 20:2 30:3 40:5 60:2 65:2")
 	})
@@ -394,7 +395,7 @@ func TestPipelinesStartInThePastAndChangeWithoutAGap(t *testing.T) {
 	run("restart", func(t *testing.T, h *harness) {
 		d := counts("restart-live", "restart", 10)
 		d.Query += " HAVING COUNT(*) > 0"
-		must(h, streams.How{Restart: true}, d, streams.StartGoesOn)
+		must(h, change.How{Restart: true}, d, change.StartGoesOn)
 		h.old("restart", base, 35, 41)
 		h.wantCounts("restart-live", "10:1 20:2 30:3 40:1")
 	})
@@ -404,10 +405,10 @@ func TestPipelinesStartInThePastAndChangeWithoutAGap(t *testing.T) {
 		d := counts("idle", "late", 1)
 		d.Late = 0
 		d.Query = strings.Replace(d.Query, " INTO ", ", System.Timestamp() AS until INTO ", 1) // e repeats every hour
-		must(h, streams.How{From: base.Add(34 * time.Second)}, d, streams.StartPast)
+		must(h, change.How{From: base.Add(34 * time.Second)}, d, change.StartPast)
 		h.wantCounts("idle", "34:1")
 		d.Query += " HAVING COUNT(*) > 0"
-		must(h, streams.How{}, d, streams.StartSwitch)
+		must(h, change.How{}, d, change.StartSwitch)
 		h.old("late", base, 34)
 		if rows := h.rows("idle", 2); len(rows) != 2 || rows[0]["until"] == rows[1]["until"] {
 			t.Errorf("the rows are %v, want the late record in a later window", rows)
@@ -430,7 +431,7 @@ func TestPipelinesStartInThePastAndChangeWithoutAGap(t *testing.T) {
 		suspend(52, 61, 71)
 		moved := counts("elsewhere", "resume", 10)
 		moved.Name = name
-		must(h, streams.How{}, moved, streams.StartSwitch)
+		must(h, change.How{}, moved, change.StartSwitch)
 		h.wantCounts("elsewhere", "60:2 70:1")
 	})
 
@@ -438,7 +439,7 @@ func TestPipelinesStartInThePastAndChangeWithoutAGap(t *testing.T) {
 		const name = "retention-live"
 		h.wantCounts(name, "10:1 20:2 30:3")
 		h.deleteRecords("retention", 8)
-		if a := must(h, streams.How{FromStart: true}, counts("rest", "retention", 10), streams.StartPast); !strings.Contains(a.Starts[0].Text, "no longer available") || !partial(h, "rest", 40) {
+		if a := must(h, change.How{FromStart: true}, counts("rest", "retention", 10), change.StartPast); !strings.Contains(a.Starts[0].Text, "no longer available") || !partial(h, "rest", 40) {
 			t.Errorf("the start %q does not mention what was deleted", a.Starts[0].Text)
 		}
 		h.limitRows(name, "10")
@@ -446,7 +447,7 @@ func TestPipelinesStartInThePastAndChangeWithoutAGap(t *testing.T) {
 		h.status(name, "is suspended", func(s *streams.Status) bool { return s.State == "suspended" })
 		h.wantCounts("rest", "50:3") // the log has only a part of the window before
 		h.deleteRecords("retention", 12)
-		refused(h, streams.How{}, counts(name, "retention", 20), "resume the pipeline first")
+		refused(h, change.How{}, counts(name, "retention", 20), "resume the pipeline first")
 		h.resume(name)
 		h.status(name, "reports the loss", func(s *streams.Status) bool {
 			return s.State == "running" && s.Partitions[0].Skipped.Total == 2 && strings.Contains(strings.Join(s.Remarks(), ""), "retention")
@@ -457,7 +458,7 @@ func TestPipelinesStartInThePastAndChangeWithoutAGap(t *testing.T) {
 		d := counts("looping", "runaway", 10)
 		d.Query = strings.Replace(d.Query, "GROUP BY", "WHERE udf.f(DATEPART(second, System.Timestamp())) = 1 GROUP BY", 1)
 		d.Functions = `{"f":"function main(s) { if (s == 36) return main(s) + 1; return 1 }"}`
-		must(h, streams.How{FromStart: true}, d, streams.StartPast)
+		must(h, change.How{FromStart: true}, d, change.StartPast)
 		h.old("runaway", base, 35, 36, 37, 41)
 		h.status("looping", "is suspended", func(s *streams.Status) bool { return s.State == "suspended" && strings.Contains(s.Cause, "offset 11") })
 		node.stop()
@@ -491,7 +492,7 @@ func TestABackfillGoesOnWhileItsCoreWaitsForTwins(t *testing.T) {
 	})
 	<-stalled
 	h.tell(ref, "", `{"n":2}`)
-	h.store(streams.How{FromStart: true}, pipelines.Definition{Name: "past", Query: "SELECT n INTO past FROM devices", Early: pipelines.DefaultEarly})
+	h.store(change.How{FromStart: true}, pipelines.Definition{Name: "past", Query: "SELECT n INTO past FROM devices", Early: pipelines.DefaultEarly})
 	if rows := h.harness.rows("past", 1); rows[0]["n"] != 1.0 {
 		t.Errorf("the backfill has written %v", rows)
 	}

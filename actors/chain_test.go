@@ -12,6 +12,7 @@ import (
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/change"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -145,7 +146,7 @@ func runChain(t *testing.T, seed uint64) {
 	defer func() { n.end() }()
 	all := append(slices.Clone(chain), script)
 	rng.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
-	r.store(streams.How{FromStart: true}, all...)
+	r.store(change.How{FromStart: true}, all...)
 	for round := 1; round <= 3; round++ {
 		if round > 1 {
 			topic := []string{"a", "b"}[rng.IntN(2)]
@@ -182,7 +183,7 @@ func newChain(t *testing.T) *harness {
 	h := newHarness(t)
 	h.createLastingTopic("tele", 1)
 	h.start()
-	h.store(streams.How{}, patient(summing("short", "tele", "site", minutes(1))))
+	h.store(change.How{}, patient(summing("short", "tele", "site", minutes(1))))
 	return h
 }
 
@@ -196,7 +197,7 @@ func TestAReaderWaitsForItsWriterThroughSuspensionsAndEdits(t *testing.T) {
 	h := newChain(t)
 	defer h.stop()
 	long := summing("long", "short", "site", minutes(10))
-	h.store(streams.How{}, long)
+	h.store(change.How{}, long)
 	h.sendReadings(readingAt(0, 0, 1), readingAt(0, 9, 2))
 	h.rows("short", 1)
 	h.limitRows("short", "10")
@@ -211,7 +212,7 @@ func TestAReaderWaitsForItsWriterThroughSuspensionsAndEdits(t *testing.T) {
 	h.wantTotals("long", "s0 10 3")
 
 	long.Query += " HAVING SUM(v) > 0"
-	h.store(streams.How{}, long, patient(summing("short", "tele", "site", minutes(2))))
+	h.store(change.How{}, long, patient(summing("short", "tele", "site", minutes(2))))
 	h.awaitRunning("short", "long")
 	h.sendReadings(readingAt(0, 19, 16), readingAt(0, 22, 32), readingAt(0, 25, 64))
 	h.wantTotals("long", "s0 10 3", "s0 20 28")
@@ -245,7 +246,7 @@ func TestEveryKindOfQueryWorksInAChain(t *testing.T) {
 	read := summing("read", "short", "site", minutes(10))
 	read.Arrival = "read"
 	h.sendReadings(readingAt(0, 0, 1), readingAt(0, 1, 2), readingAt(0, 9, 4), readingAt(0, 11, 8))
-	h.store(streams.How{FromStart: true}, read,
+	h.store(change.How{FromStart: true}, read,
 		query("keyed", "SELECT site, SUM(v) AS v, System.Timestamp() AS t FROM short TIMESTAMP BY CAST(T AS datetime) OVER site GROUP BY site, "+minutes(10)),
 		query("lone", "SELECT a.site, a.v, a.t FROM short a TIMESTAMP BY t LEFT JOIN short b TIMESTAMP BY t ON a.site = b.site AND DATEDIFF(minute, a, b) BETWEEN 1 AND 2 WHERE b.v IS NULL"),
 		query("steps", "SELECT site, v - LAG(v) OVER (PARTITION BY site LIMIT DURATION(hour, 1)) AS v, t FROM short TIMESTAMP BY t"),
@@ -271,7 +272,7 @@ func TestEveryKindOfQueryWorksInAChain(t *testing.T) {
 func TestTheClockDecidesWhereNoWriterCanBeFollowed(t *testing.T) {
 	h := newChain(t)
 	defer h.stop()
-	h.store(streams.How{}, summing("pong", "ping", "site", minutes(1)), summing("ping", "pong", "site", minutes(1)), summing("long", "short", "site", minutes(10)))
+	h.store(change.How{}, summing("pong", "ping", "site", minutes(1)), summing("ping", "pong", "site", minutes(1)), summing("long", "short", "site", minutes(10)))
 	h.awaitChainRemark("ping", "in a circle")
 	h.awaitRunning("ping", "pong") // neither topic existed
 	for _, minute := range []int{0, 1} {
@@ -291,11 +292,11 @@ func TestTheClockDecidesWhereNoWriterCanBeFollowed(t *testing.T) {
 	revising.OnLate = "accept"
 	second, other := summing("short", "tele", "site", minutes(2)), summing("other", "revising", "site", minutes(10))
 	second.Name, other.Query = "second", strings.Replace(other.Query, "BY t", "BY site", 1)
-	h.store(streams.How{}, second, revising, other, summing("revised", "revising", "site", minutes(10)))
+	h.store(change.How{}, second, revising, other, summing("revised", "revising", "site", minutes(10)))
 	h.awaitChainRemark("long", "also has other writers, such as the pipeline")
 	h.awaitChainRemark("revised", "GRACE or accept")
 	h.awaitChainRemark("other", "the column site is not the writer's System.Timestamp()")
-	applied, err := h.node.ApplyAs(t.Context(), device.Audit{}, streams.How{}, second)
+	applied, err := h.node.ApplyAs(t.Context(), device.Audit{}, change.How{}, second)
 	if err != nil || !strings.Contains(strings.Join(applied[0].Remarks(), "\n"), `for the reader "long": rows of topic short`) {
 		t.Errorf("applying a second writer gives %+v, %v; want a warning about its reader", applied, err)
 	}
@@ -307,7 +308,7 @@ func TestAReaderBehindAFilterIsWarnedOfLostCorrections(t *testing.T) {
 	writer, filter, reader := summing("first", "tele", "site", minutes(1)), summing("passed", "", "", ""), summing("third", "passed", "site", minutes(10))
 	writer.Repair, reader.Repair = windows.Hour, windows.Hour
 	filter.Query = "SELECT site, v, t INTO passed FROM [first] WHERE v > 0"
-	h.store(streams.How{}, writer, filter, reader)
+	h.store(change.How{}, writer, filter, reader)
 	h.awaitChainRemark("third", `the pipeline "passed" in between skips them`)
 }
 
@@ -320,7 +321,7 @@ func TestAChainFollowsRowsWithoutAWindowAndTheTimesOfLabels(t *testing.T) {
 	rows.Query = "SELECT site, v, System.Timestamp() AS t INTO cleaned FROM tele TIMESTAMP BY t"
 	labels.Query = strings.Replace(labels.Query, "BY t", "BY $time", 1)
 	both.Query = "WITH u AS (SELECT v FROM short TIMESTAMP BY t UNION SELECT v FROM silent TIMESTAMP BY t) SELECT SUM(v) AS v INTO [both] FROM u GROUP BY " + minutes(10)
-	h.store(streams.How{FromStart: true}, rows, labels, both, summing("long", "cleaned", "site", minutes(10)), summing("silent", "unused", "site", minutes(1)))
+	h.store(change.How{FromStart: true}, rows, labels, both, summing("long", "cleaned", "site", minutes(10)), summing("silent", "unused", "site", minutes(1)))
 	h.wantTotals("long", "s0 10 3")
 	h.wantTotals("labels", "s0 10 3")
 	h.awaitChainRemark("both", `"silent", which writes topic silent, has not had a record yet`)
@@ -334,7 +335,7 @@ func TestAReaderMergesADeviceThatItsWriterSpreadsOverPartitions(t *testing.T) {
 		h.sendReadings(readingAt(0, minute, 1))
 	}
 	writer := patient(summing("spread", "tele", "deviceId, site", "DATEPART(minute, t), "+minutes(1)))
-	h.store(streams.How{FromStart: true}, summing("merged", "spread", "deviceId, site", minutes(10)), writer)
+	h.store(change.How{FromStart: true}, summing("merged", "spread", "deviceId, site", minutes(10)), writer)
 	h.wantTotals("merged", "s0 10 10")
 }
 
@@ -357,14 +358,14 @@ func TestRowsWaitUntilTheNodeKnowsTheirWriter(t *testing.T) {
 	defer h.stop()
 	for _, topic := range []string{"new", "foreign"} {
 		h.createLastingTopic(topic, 1)
-		h.store(streams.How{}, summing("of-"+topic, topic, "site", minutes(10)))
+		h.store(change.How{}, summing("of-"+topic, topic, "site", minutes(10)))
 	}
 	h.commitRow("foreign", readingAt(0, 0, 1))
 	h.caughtUp("of-foreign") // although no writer ever appears
 	h.awaitRunning("of-new")
 	func() {
 		defer h.node.HoldReconcile()()
-		h.store(streams.How{FromStart: true}, patient(summing("new", "tele", "site", minutes(1))))
+		h.store(change.How{FromStart: true}, patient(summing("new", "tele", "site", minutes(1))))
 		h.commitRow("new", readingAt(0, 0, 1)) // as if the writer ran on another node
 		h.status("of-new", "has noticed the row", func(s *streams.Status) bool {
 			return slices.ContainsFunc(s.Partitions, func(p streams.Partition) bool { return p.Position+p.Lag > 0 })
@@ -396,9 +397,9 @@ func TestAChainPassesEmptyPartitionsOnOtherNodes(t *testing.T) {
 		records = append(records, readingAt(0, day*24*60, 1))
 	}
 	h.sendReadings(records...)
-	h.store(streams.How{}, summing("daily", "tele", "deviceId, site", "TumblingWindow(day, 1)"))
+	h.store(change.How{}, summing("daily", "tele", "deviceId, site", "TumblingWindow(day, 1)"))
 	h.rows("daily", 400)
-	h.store(streams.How{FromStart: true}, summing("weekly", "daily", "site", "TumblingWindow(day, 7)"))
+	h.store(change.How{FromStart: true}, summing("weekly", "daily", "site", "TumblingWindow(day, 7)"))
 	var want []string
 	for week := 1; week <= 400/7; week++ {
 		want = append(want, fmt.Sprintf("s0 %d 7", week*7*24*60))

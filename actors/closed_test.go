@@ -6,7 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/catalog"
+	"github.com/gemello/gemello/actors/streams/change"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
@@ -22,7 +23,7 @@ func TestIdlePipelinesCloseAnAwaitedTimeOnAllNodes(t *testing.T) {
 	keyed, revising := summing("keyed", "devices", "deviceId", minutes(1)), summing("revising", "devices", "site", minutes(1)+" GRACE Duration(hour, 1)")
 	keyed.Query, keyed.Repair, revising.OnLate = strings.Replace(keyed.Query, "BY t", "BY t OVER deviceId", 1), windows.Day, "accept"
 	defs := []pipeline.Definition{keyed, revising, summing("merged", "devices", "site", minutes(1)), summing("reader", "merged", "site", minutes(10))}
-	h.store(streams.How{}, defs...)
+	h.store(change.How{}, defs...)
 	closes := func(name string, wait windows.Tick) {
 		t.Helper()
 		end := windows.TickOf(time.Now()) - wait - pipeline.DefaultLate
@@ -42,9 +43,9 @@ func TestIdlePipelinesCloseAnAwaitedTimeOnAllNodes(t *testing.T) {
 	closes("revising", windows.Hour)
 	closes("keyed", 0)
 	keyed.Query = strings.Replace(keyed.Query, "SUM", "MAX", 1)
-	h.store(streams.How{}, keyed)
+	h.store(change.How{}, keyed)
 	closes("keyed", 0)
-	if _, err := h.node.Closed(t.Context(), "missing"); !errors.Is(err, streams.ErrNoPipeline) || !h.node.UsesRepairs() {
-		t.Errorf("a missing pipeline gives %v, and the topic is claimed: %v", err, h.node.UsesRepairs())
+	if _, err := h.node.Closed(t.Context(), "missing"); !errors.Is(err, catalog.ErrNoPipeline) || !h.node.Catalog.UsesRepairs() {
+		t.Errorf("a missing pipeline gives %v, and the topic is claimed: %v", err, h.node.Catalog.UsesRepairs())
 	}
 }

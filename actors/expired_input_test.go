@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/change"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
 )
@@ -23,7 +24,7 @@ func newMeterRig(t *testing.T, query string, partitions int32) *billingRig {
 	r.start()
 	t.Cleanup(r.stop)
 	r.def.Name, r.def.Query, r.def.Late = "bills", query, windows.Day
-	r.store(streams.How{}, r.def)
+	r.store(change.How{}, r.def)
 	r.awaitRunning("bills")
 	r.send(1, 2)
 	return r
@@ -72,7 +73,7 @@ func TestAnEditWithoutItsInputTakesOverAtAWindowBoundary(t *testing.T) {
 			at := windows.TickOf(r.base.Add(c.at))
 			for _, factor := range []int{10, 100} {
 				r.def.Query = fmt.Sprintf(query, factor, window)
-				r.store(streams.How{}, r.def)
+				r.store(change.How{}, r.def)
 				if s := r.awaitSwitch(); s.Handover.At != at || !strings.Contains(fmt.Sprint(s.Remarks()), "takes over at "+at.String()) {
 					t.Fatalf("the switch is at %s, want %s: %q", s.Handover.At, at, s.Remarks())
 				}
@@ -92,12 +93,12 @@ func TestASecondEditWaitsForItsOwnWindowsUnlessItRestarts(t *testing.T) {
 	r.expire()
 	for _, minutes := range []int{10, 30} {
 		r.def.Query = fmt.Sprintf(query, minutes)
-		r.store(streams.How{}, r.def)
+		r.store(change.How{}, r.def)
 		if at := r.awaitSwitch().Handover.At; at != windows.TickOf(r.base)+windows.Tick(minutes)*windows.Minute {
 			t.Errorf("windows of %d minutes take over at %s", minutes, at)
 		}
 	}
-	r.store(streams.How{Restart: true}, r.def)
+	r.store(change.How{Restart: true}, r.def)
 	r.status("bills", "has no waiting edit", func(s *streams.Status) bool { return s.State == "running" && s.Handover == nil })
 }
 
@@ -121,7 +122,7 @@ func TestAMeterThatMovesKeepsItsIncrease(t *testing.T) {
 		SELECT deviceId, INCREASE(energy) AS kWh FROM meters TIMESTAMP BY t OVER deviceId GROUP BY deviceId, Tumbling(millisecond, 500) HOLD Duration(minute, 5)
 		) GROUP BY Tumbling(millisecond, 500) HAVING SUM(kWh) > 0`, 2)
 	r.def.Late = windows.Second
-	r.store(streams.How{Restart: true, FromStart: true}, r.def)
+	r.store(change.How{Restart: true, FromStart: true}, r.def)
 	read := func(energy int, total float64) {
 		for i := range meterCount {
 			r.produce("meters", map[string]any{"deviceId": fmt.Sprint("d", i), "energy": energy, "t": time.Now()})

@@ -14,6 +14,7 @@ import (
 
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/change"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sql/pipeline"
 )
@@ -38,7 +39,7 @@ func TestAQueryForOnePartitionKeepsItsWindowsWhenItsSourceGrows(t *testing.T) {
 	newRig := func(t *testing.T) *billingRig {
 		r := newMeterRig(t, "SELECT COUNT(*) AS v INTO counts FROM meters TIMESTAMP BY t OVER site GROUP BY site, Tumbling(minute, 10)", 1)
 		r.def.OnLate = "accept"
-		r.store(streams.How{Restart: true, FromStart: true}, r.def)
+		r.store(change.How{Restart: true, FromStart: true}, r.def)
 		r.eventually("the run has begun", func() bool { return r.node.SharedSettings().Course("bills").Current.Begun })
 		return r
 	}
@@ -49,7 +50,7 @@ func TestAQueryForOnePartitionKeepsItsWindowsWhenItsSourceGrows(t *testing.T) {
 		r.check(r.log.GrowTopic(t.Context(), "meters", 2))
 		r.start()
 		r.awaitRunning("bills")
-		r.store(streams.How{}, r.def) // as a configuration file does
+		r.store(change.How{}, r.def) // as a configuration file does
 		r.send(3, 601)
 		if rows := r.rows("counts", 2); rows[0]["v"].(float64)+rows[1]["v"].(float64) != 3*meterCount {
 			t.Errorf("the rows of the two partitions are %v", rows)
@@ -63,7 +64,7 @@ func TestAQueryForOnePartitionKeepsItsWindowsWhenItsSourceGrows(t *testing.T) {
 		r.send(3)
 		r.def.OnLate = "adjust"
 		r.def.Query = "SELECT COUNT(*) AS v INTO counts FROM meters TIMESTAMP BY t GROUP BY deviceId, Tumbling(minute, 10)"
-		r.store(streams.How{}, r.def)
+		r.store(change.How{}, r.def)
 		r.awaitSwitch()
 		r.send(601)
 		r.wantValues("counts", slices.Repeat([]float64{3}, meterCount)...)
@@ -128,12 +129,12 @@ func TestAnActorBehindAShuffleKeepsItsStateWhileAnEditWaits(t *testing.T) {
 	r := newMeterRig(t, counted+"SELECT n INTO unused FROM counted", 2)
 	r.def.Query = counted + "SELECT v INTO sums FROM actor.f(counted PARTITION BY site)"
 	r.def.Functions = pipeline.FunctionsOf(map[string]string{"f": "function onMessage(self, row) { self.state.v = (self.state.v ?? 0) + row.n; self.emit(self.state) }"})
-	r.store(streams.How{Restart: true, FromStart: true}, r.def)
+	r.store(change.How{Restart: true, FromStart: true}, r.def)
 	r.send(601)
 	r.wantValues("sums", 2*meterCount)
 	r.expire()
 	r.def.Query = strings.Replace(r.def.Query, "COUNT(*)", "100 * COUNT(*)", 1)
-	r.store(streams.How{}, r.def)
+	r.store(change.How{}, r.def)
 	r.eventually("the edit waits", func() bool { return r.node.SharedSettings().Course("bills").Current.Expired != "" })
 	r.send(602)
 	r.send(1201, 1801)
@@ -145,7 +146,7 @@ func TestAnEditThatBeginsToGroupByTheKeyMergesMovedKeys(t *testing.T) {
 	r.grow(3)
 	r.send(3)
 	r.def.Query = strings.Replace(r.def.Query, "site", "deviceId", 1)
-	r.store(streams.How{}, r.def)
+	r.store(change.How{}, r.def)
 	r.awaitSwitch()
 	r.send(601)
 	r.wantValues("counts", slices.Repeat([]float64{3}, meterCount)...)

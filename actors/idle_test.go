@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/change"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sql/pipeline"
@@ -46,7 +46,7 @@ func TestAnIdleHubWritesItsRowsAndThenNothing(t *testing.T) {
 		if strings.Contains(q.text, "actor.f") {
 			d.Functions = pipeline.FunctionsOf(map[string]string{"f": actor})
 		}
-		if _, err := h.node.ApplyAs(t.Context(), device.Audit{}, streams.How{}, d); err != nil {
+		if _, err := h.node.ApplyAs(t.Context(), device.Audit{}, change.How{}, d); err != nil {
 			t.Fatal(q.name, err)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/outages"
 	"github.com/gemello/gemello/actors/settings"
-	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/change"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/sql/pipeline"
@@ -60,7 +60,7 @@ func TestTheHubsOutageIsNotADevicesSilence(t *testing.T) {
 			defer h.stop()
 			h.createDevice("d1")
 			direct, shuffled := silencePipeline(t, "direct", "deviceId"), silencePipeline(t, "shuffled", "site")
-			if _, err := h.node.ApplyAs(t.Context(), device.Audit{}, streams.How{}, direct, shuffled); err != nil {
+			if _, err := h.node.ApplyAs(t.Context(), device.Audit{}, change.How{}, direct, shuffled); err != nil {
 				t.Fatal(err)
 			}
 			first := time.Now()
@@ -89,7 +89,7 @@ func TestTheHubsOutageIsNotADevicesSilence(t *testing.T) {
 			h.eventually("the stored outage", func() bool { return h.node.Setting(settings.Outages) != nil })
 			h.stop()
 			h.startWith(options)
-			if _, err := h.node.ApplyAs(t.Context(), device.Audit{}, streams.How{FromStart: true}, silencePipeline(t, "again", "deviceId")); err != nil {
+			if _, err := h.node.ApplyAs(t.Context(), device.Audit{}, change.How{FromStart: true}, silencePipeline(t, "again", "deviceId")); err != nil {
 				t.Fatal(err)
 			}
 			if got := h.rows("again", 2); fmt.Sprint(got) != fmt.Sprint(live) {
@@ -118,7 +118,7 @@ func TestAFullDiskIsNotADevicesSilence(t *testing.T) {
 	})
 	defer h.stop()
 	h.createDevice("d1")
-	if _, err := h.node.ApplyAs(t.Context(), device.Audit{}, streams.How{}, silencePipeline(t, "silent", "deviceId")); err != nil {
+	if _, err := h.node.ApplyAs(t.Context(), device.Audit{}, change.How{}, silencePipeline(t, "silent", "deviceId")); err != nil {
 		t.Fatal(err)
 	}
 	full.Store(true)
@@ -141,7 +141,7 @@ func TestAClusterHasAnOutageOnlyWithoutAnyNode(t *testing.T) {
 	t.Parallel()
 	s := hubtest.NewCluster(t, "a", "b")
 	s.Put(s.Nodes["a"], "d1")
-	if _, err := s.Nodes["a"].ApplyAs(t.Context(), device.Audit{}, streams.How{}, silencePipeline(t, "silent", "deviceId")); err != nil {
+	if _, err := s.Nodes["a"].ApplyAs(t.Context(), device.Audit{}, change.How{}, silencePipeline(t, "silent", "deviceId")); err != nil {
 		t.Fatal(err)
 	}
 	first := time.Now()

@@ -15,14 +15,15 @@ import (
 	"github.com/gemello/gemello/actors/fleet"
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/outages"
-	"github.com/gemello/gemello/actors/partition/devices"
-	"github.com/gemello/gemello/actors/partition/twinhistory"
 	"github.com/gemello/gemello/actors/queries"
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/actors/routing"
-	"github.com/gemello/gemello/actors/schemastore"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/catalog"
+	"github.com/gemello/gemello/actors/streams/change"
+	"github.com/gemello/gemello/actors/streams/handover"
+	"github.com/gemello/gemello/actors/streams/inspect"
 	"github.com/gemello/gemello/actors/twinfeed"
 	"github.com/gemello/gemello/actors/wire"
 	"github.com/gemello/gemello/device"
@@ -40,9 +41,12 @@ type Node struct {
 	*queries.Live
 	*routing.Router
 	*streams.Runner
+	*change.Editor
+	*inspect.Inspector
 	*fleet.JobRunner
 	*fleet.Configurator
 
+	Catalog   *catalog.Catalog // of pipelines
 	Campaigns *fleet.Campaigns
 
 	options     Options
@@ -196,20 +200,8 @@ func (n *Node) start(ctx, feeds context.Context, adopt bool) error {
 	o.StoresRefusals = n.storesRefusals
 	n.Registry = registry.New(o)
 	n.followLatest()
-	n.Runner = streams.New(n.ctx, streams.Options{
-		Schemas: schemastore.New(n.ctx, schemastore.Options{
-			Settings: n.settings, Log: n.options.Log, Sealer: n.options.Sealer, Network: n.options.Network,
-			Upgraded: n.schemasReady, Now: n.now, Registerer: n.options.Registerer,
-		}),
-		SchemasReady: n.schemasReady,
-		Group:        n.group, Feed: feeding[1], Settings: n.settings, Hub: n.options.Hub, StateBudget: n.options.StateBudget,
-		Shuffles: eventlog.ShuffleTopics(n.options.Hub, n.options.Partitions, n.options.Topics),
-		Twins:    n.twins, CurrentTwin: n.Registry.Twin, DeletedSince: n.Registry.DeletedSince, ListeningSince: n.outages.ListeningSince,
-		Enrichments:  func() []twinhistory.Enrichment { return n.Router.Plan().Routing.BuiltinEnrichments(n.options.Hub) },
-		Routing:      func() *devices.RoutingPlan { return n.Router.Plan() },
-		CorrectClock: n.CorrectClock, Delay: n.options.PipelineDelay, Pools: n.options.Pools, Registerer: n.options.Registerer,
-	})
-	if n.AlarmsNeedTwins() {
+	n.openPipelines(feeding[1])
+	if n.Catalog.AlarmsNeedTwins() {
 		n.twins.ExpectHolds()
 	}
 	if err := n.startDeviceActors(); err != nil {
@@ -256,7 +248,7 @@ func (n *Node) start(ctx, feeds context.Context, adopt bool) error {
 	n.work.Go(func() error { return n.Configurator.Run(n.ctx) })
 	n.work.Go(func() error { return n.Indexer.Run(n.ctx) })
 	n.work.Go(func() error { return n.KeepReferences(n.ctx) })
-	n.work.Go(func() error { return n.Steer(n.ctx) })
+	n.work.Go(func() error { return handover.New(n.Catalog, n.Runner).Steer(n.ctx) })
 	n.work.Go(func() error { return n.SweepActors(n.ctx) })
 	n.work.Go(func() error { return n.FollowChains(feeds) })
 	return nil
@@ -272,6 +264,7 @@ func (n *Node) Stop(ctx context.Context) error {
 	}
 	n.cancel()
 	n.Runner.Close()
+	n.Catalog.Close()
 	n.group.Close()
 	n.Registry.Wait()
 	n.stopFeeds()

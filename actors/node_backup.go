@@ -22,7 +22,7 @@ func (n *Node) Backup(ctx context.Context, w io.Writer, files []backup.File, wit
 		Group:     n.group,
 		Devices:   n.Registry,
 		Twins:     n.twins,
-		Pipelines: n.Runner,
+		Pipelines: n.Runner, Catalog: n.Catalog,
 
 		Files:   files,
 		WithKey: withKey,

@@ -8,7 +8,7 @@ import (
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/partition/pipelines"
-	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
@@ -25,7 +25,7 @@ func TestNoPipelineWritesATopicOfTheHub(t *testing.T) {
 	}
 	for _, topic := range []string{"hub.device-log", "hub.events", "hub.dead-letter", "hub.webhook.w"} {
 		err := n.ApplyPipelines(t.Context(), device.Audit{}, into(topic))
-		if !errors.Is(err, streams.ErrOwnTopic) || !errors.Is(err, pipelines.ErrDefinition) || !strings.Contains(err.Error(), topic) {
+		if !errors.Is(err, catalog.ErrOwnTopic) || !errors.Is(err, pipelines.ErrDefinition) || !strings.Contains(err.Error(), topic) {
 			t.Errorf("%s: %v", topic, err)
 		}
 	}

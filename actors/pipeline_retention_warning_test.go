@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
-	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/inspect"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sql/pipeline"
 )
@@ -29,7 +29,7 @@ func TestAWindowLongerThanTheRetentionGetsAWarning(t *testing.T) {
 		}
 		d := pipelines.Definition{Name: "p", Early: pipelines.DefaultEarly, Query: "SELECT COUNT(*) AS n INTO o FROM daily GROUP BY " + c.window}
 		h.eventually("the warnings for "+c.window, func() bool { // a slow log gives no warning
-			got := strings.Join(pipeline.Texts(h.node.UnknownFields(t.Context(), d.EnsureDefaults(), streams.Samples{})), "\n")
+			got := strings.Join(pipeline.Texts(h.node.UnknownFields(t.Context(), d.EnsureDefaults(), inspect.Samples{})), "\n")
 			return strings.Contains(got, c.want) && (got == "") == (c.want == "")
 		})
 	}

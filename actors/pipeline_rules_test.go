@@ -10,6 +10,7 @@ import (
 
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/change"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sql/pipeline"
@@ -59,7 +60,7 @@ func TestAPipelineKeepsItsRulesUntilItIsUpgraded(t *testing.T) {
 	t.Parallel()
 	h, d := upgradedHub(t, settings.Entry{Key: settings.Rules})
 	defer h.stop()
-	h.store(streams.How{}, d)
+	h.store(change.How{}, d)
 	h.wantSetting(settings.Rules, `{"version":6,"kept":1}`)
 	h.wantSetting(settings.Pipeline+"p", storedBefore)
 	h.produce("tele", map[string]any{"deviceId": "d", "v": 1})
@@ -68,7 +69,7 @@ func TestAPipelineKeepsItsRulesUntilItIsUpgraded(t *testing.T) {
 	if _, err := h.node.UpgradePipeline(t.Context(), "p", true, device.Audit{}); err != nil {
 		t.Fatal(err)
 	}
-	h.store(streams.How{}, d)
+	h.store(change.How{}, d)
 	h.wantSetting(settings.Pipeline+"p", strings.TrimSuffix(storedBefore, "}")+`,"rules":6}`)
 	h.produce("tele", map[string]any{"deviceId": "d", "v": 2})
 	h.wantRules("after the switch", windows.Rules6, false)
@@ -131,9 +132,9 @@ func TestOnlyAChangedQueryGetsTheNewRules(t *testing.T) {
 	defer h.stop()
 	h.wantRules("after the upgrade", windows.Rules3, false)
 	d.Query, d.Early = "-- scaled\n"+d.Query+"\n", windows.Hour
-	h.store(streams.How{}, d)
+	h.store(change.How{}, d)
 	h.wantRules("with a comment and another setting", windows.Rules3, false)
 	d.Query += "WHERE v > 0"
-	h.store(streams.How{}, d)
+	h.store(change.How{}, d)
 	h.wantRules("with another query", windows.Rules6, false)
 }

@@ -11,14 +11,15 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/change"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
 // applyAndAwait applies a pipeline as the admin API does.
-func (h *harness) applyAndAwait(name, query string) streams.Applied {
+func (h *harness) applyAndAwait(name, query string) change.Applied {
 	h.t.Helper()
-	list, err := h.node.ApplyAs(h.t.Context(), device.Audit{}, streams.How{}, pipelines.Definition{Name: name, Query: query, Early: pipelines.DefaultEarly})
+	list, err := h.node.ApplyAs(h.t.Context(), device.Audit{}, change.How{}, pipelines.Definition{Name: name, Query: query, Early: pipelines.DefaultEarly})
 	if err != nil || len(list) != 1 {
 		h.t.Fatalf("apply %s: %v, %v", name, list, err)
 	}
@@ -45,7 +46,7 @@ func (h *harness) wantNumbers(topic string, first, last int) {
 	}
 }
 
-func wantStart(t *testing.T, a streams.Applied, kind string) {
+func wantStart(t *testing.T, a change.Applied, kind string) {
 	t.Helper()
 	if len(a.Starts) != 1 || a.Starts[0].Kind != kind || strings.Contains(a.Starts[0].Text, "confirmed") {
 		t.Errorf("%s starts %+v, want %s", a.Definition.Name, a.Starts, kind)
@@ -60,13 +61,13 @@ func TestEveryPipelineOverDevicesStartsAtThePresent(t *testing.T) {
 	const log = "hub.device-log"
 	h.sendNumbers(log, 1, 3)
 	for i, name := range []string{"first", "second", "third"} {
-		wantStart(t, h.applyAndAwait(name, "SELECT n INTO "+name+" FROM devices"), streams.StartPresent)
+		wantStart(t, h.applyAndAwait(name, "SELECT n INTO "+name+" FROM devices"), change.StartPresent)
 		h.sendNumbers(log, 4+i, 4+i) // at once: the apply has waited for the cores
 	}
 	h.wantNumbers("first", 4, 6)
 	h.wantNumbers("second", 5, 6)
 	h.wantNumbers("third", 6, 6)
-	wantStart(t, h.applyAndAwait("third", "SELECT n INTO third FROM devices WHERE n > 0"), streams.StartSwitch)
+	wantStart(t, h.applyAndAwait("third", "SELECT n INTO third FROM devices WHERE n > 0"), change.StartSwitch)
 
 	// Cores that have stopped with the last pipeline do not go on where they were.
 	for _, name := range []string{"first", "second", "third"} {
@@ -120,15 +121,15 @@ func TestApplySaysWhereAPipelineOverATopicStarts(t *testing.T) {
 	h.start()
 	defer h.stop()
 	h.sendNumbers("tele", 1, 3)
-	wantStart(t, h.applyAndAwait("first", "SELECT n INTO first FROM tele"), streams.StartOldest)
+	wantStart(t, h.applyAndAwait("first", "SELECT n INTO first FROM tele"), change.StartOldest)
 	h.wantNumbers("first", 1, 3)
 	second := h.applyAndAwait("second", "SELECT n INTO second FROM tele")
-	if wantStart(t, second, streams.StartPosition); !strings.Contains(second.Starts[0].Text, "3 offsets after") {
+	if wantStart(t, second, change.StartPosition); !strings.Contains(second.Starts[0].Text, "3 offsets after") {
 		t.Error(second.Starts[0].Text)
 	}
 	h.sendNumbers("tele", 4, 4)
 	h.wantNumbers("second", 4, 4)
-	wantStart(t, h.applyAndAwait("third", "SELECT n INTO third FROM missing"), streams.StartUnknown)
+	wantStart(t, h.applyAndAwait("third", "SELECT n INTO third FROM missing"), change.StartUnknown)
 }
 
 // unfinishUpgrade makes a single node behave as if another node ran the previous build, until it
@@ -147,12 +148,12 @@ func TestNewFeaturesOfPipelinesWaitForTheUpgrade(t *testing.T) {
 	defer h.stop()
 	h.unfinishUpgrade()
 	h.applyAndAwait("p", "SELECT n INTO p FROM devices")
-	wantStart(t, h.applyAndAwait("p", "SELECT n INTO p FROM devices WHERE n > 0"), streams.StartGoesOn)
+	wantStart(t, h.applyAndAwait("p", "SELECT n INTO p FROM devices WHERE n > 0"), change.StartGoesOn)
 	for feature, c := range map[string]struct {
-		how streams.How
+		how change.How
 		def pipelines.Definition
 	}{
-		"a start in the past":   {streams.How{FromStart: true}, pipelines.Definition{Query: "SELECT n INTO q FROM devices"}},
+		"a start in the past":   {change.How{FromStart: true}, pipelines.Definition{Query: "SELECT n INTO q FROM devices"}},
 		"LAG":                   {def: pipelines.Definition{Query: "SELECT LAG(n) OVER (LIMIT DURATION(second, 5)) AS m INTO q FROM devices"}},
 		"the setting functions": {def: pipelines.Definition{Query: "SELECT n INTO q FROM devices", Functions: `{"f":"function main() {}"}`}},
 	} {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/partition/trial"
-	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/change"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/windows"
@@ -63,7 +63,7 @@ func TestCheckAndApplyDoNothingForAClientThatHasGone(t *testing.T) {
 	if _, err := h.node.Check(ctx, d); !errors.Is(err, context.Canceled) {
 		t.Errorf("check: %v", err)
 	}
-	if _, err := h.node.ApplyAs(ctx, device.Audit{}, streams.How{}, d); !errors.Is(err, context.Canceled) {
+	if _, err := h.node.ApplyAs(ctx, device.Audit{}, change.How{}, d); !errors.Is(err, context.Canceled) {
 		t.Errorf("apply: %v", err)
 	}
 }

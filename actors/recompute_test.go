@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/change"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sql/pipeline"
@@ -88,7 +89,7 @@ func (r *billingRig) send(seconds ...time.Duration) {
 
 func (r *billingRig) edit() {
 	r.def.Late += windows.Second
-	r.store(streams.How{}, r.def)
+	r.store(change.How{}, r.def)
 }
 
 func (r *billingRig) awaitSwitch() streams.Status {

@@ -61,7 +61,7 @@ func TestVersionsOfReferenceDataReachAllNodesAndSurviveLostStores(t *testing.T) 
 			t.Errorf("%v, want a total of 11", row)
 		}
 	}
-	if r, err := h.node.Reference("sums", "factors"); err != nil || r.Versions[len(r.Versions)-1].Number != 2 {
+	if r, err := h.node.Catalog.Reference("sums", "factors"); err != nil || r.Versions[len(r.Versions)-1].Number != 2 {
 		t.Errorf("%+v, %v", r, err)
 	}
 }

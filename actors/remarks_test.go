@@ -7,7 +7,7 @@ import (
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/partition/pipelines"
-	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/inspect"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -77,7 +77,7 @@ func TestUnreadableRecordsOfAllPartitionsGiveOneRemark(t *testing.T) {
 	}
 	d := pipelines.Definition{Name: "sums", Query: rigQuery, Early: pipelines.DefaultEarly}
 	r.eventually("the warning before the pipeline runs", func() bool {
-		return explains(n.UnknownFields(t.Context(), d, streams.Samples{}))
+		return explains(n.UnknownFields(t.Context(), d, inspect.Samples{}))
 	})
 	r.pipeline(n, d.Name, d.Query)
 	r.eventually("the remark", func() bool {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/change"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sql/pipeline"
@@ -43,7 +44,7 @@ func TestVersionsRiseWithEachRun(t *testing.T) {
 	h.createOldTopic(1)
 	h.createTopic("meters", 1)
 	d := pipeline.Default()
-	apply := func(how streams.How, most int) {
+	apply := func(how change.How, most int) {
 		t.Helper()
 		d.Name, d.Late = "meters", windows.Hour
 		d.Query = fmt.Sprintf(backfillQuery, "deviceId", "meters") + fmt.Sprint(" HAVING COUNT(*) < ", most)
@@ -59,20 +60,20 @@ func TestVersionsRiseWithEachRun(t *testing.T) {
 		}
 		return l.Version
 	}
-	apply(streams.How{}, 10)
+	apply(change.How{}, 10)
 	h.backfill("m", "00:00:01", "00:00:11")
 	first := expect("00:00:10", 0, false, false)
 
-	apply(streams.How{Restart: true}, 11)
+	apply(change.How{Restart: true}, 11)
 	h.backfill("m", "00:00:12", "00:00:21", "00:00:31")
 	expect("00:00:20", first, true, false)
 	restarted := expect("00:00:30", first, false, false)
 
-	apply(streams.How{}, 12)
+	apply(change.How{}, 12)
 	h.backfill("m", "00:00:41")
 	edited := expect("00:00:40", restarted, false, false)
 
-	apply(streams.How{Restart: true, FromStart: true}, 12)
+	apply(change.How{Restart: true, FromStart: true}, 12)
 	h.backfill("m", "00:00:51")
 	expect("00:00:20", edited, false, true)
 	again := expect("00:00:50", edited, false, false)
@@ -80,7 +81,7 @@ func TestVersionsRiseWithEachRun(t *testing.T) {
 	if err := h.node.DeletePipeline(t.Context(), "meters", device.Audit{}); err != nil {
 		t.Fatal(err)
 	}
-	apply(streams.How{FromStart: true}, 12)
+	apply(change.How{FromStart: true}, 12)
 	expect("00:00:20", again, false, true)
 }
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/change"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
@@ -33,7 +33,7 @@ func TestAPipelineStartsAtThePresentOnAllNodes(t *testing.T) {
 		h, name := harnessAt(s.T, s.Nodes[node]), fmt.Sprint("p", round)
 		h.log = log
 		send(h, -1)
-		wantStart(t, h.applyAndAwait(name, "SELECT [round] AS r INTO "+name+" FROM devices"), streams.StartPresent)
+		wantStart(t, h.applyAndAwait(name, "SELECT [round] AS r INTO "+name+" FROM devices"), change.StartPresent)
 		send(h, round)
 		for _, row := range h.rows(name, devices) {
 			if row["r"] != float64(round) {

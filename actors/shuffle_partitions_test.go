@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/change"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/sql/pipeline"
 )
@@ -22,7 +23,7 @@ func TestANewPipelineUsesEightShufflePartitions(t *testing.T) {
 	r := newRig(t)
 	n := r.run(t.TempDir(), actors.Options{Partitions: 10})
 	defer n.end()
-	r.store(streams.How{}, counts("new", rigTopic, 10))
+	r.store(change.How{}, counts("new", rigTopic, 10))
 	r.awaitRunning("new")
 	r.state(n, "pipelines", "running", 2+8)
 	r.finish(rand.New(rand.NewPCG(1, 1)), 0)
@@ -37,10 +38,10 @@ func TestANewPipelineUsesEightShufflePartitions(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.awaitRunning("old")
-	r.store(streams.How{}, counts("old", rigTopic, 20))
+	r.store(change.How{}, counts("old", rigTopic, 20))
 	for name, want := range map[string]int{"old": 10, "new": 8} {
 		r.status(name, "runs on its shuffle partitions", func(s *streams.Status) bool { return s.State == "running" && s.ShufflePartitions() == want })
-		if got, err := n.Runner.Time(t.Context(), name); err != nil || len(got.Partitions) != 2+want {
+		if got, err := n.Inspector.Time(t.Context(), name); err != nil || len(got.Partitions) != 2+want {
 			t.Errorf("%s has watermarks for %d partitions, %v", name, len(got.Partitions), err)
 		}
 	}
@@ -61,7 +62,7 @@ func TestChangingTheShufflePartitionsLosesNoRow(t *testing.T) {
 	options := actors.Options{Partitions: 4, FlushRecords: 150, ReleaseTimeout: time.Millisecond}
 	n, second := r.run(t.TempDir(), options), 0
 	defer func() { n.end() }()
-	apply := func(how streams.How, prefix string, version, partitions int) {
+	apply := func(how change.How, prefix string, version, partitions int) {
 		defs := shaped(prefix, version)
 		for i := range defs {
 			defs[i].ShufflePartitions = partitions
@@ -85,15 +86,15 @@ func TestChangingTheShufflePartitionsLosesNoRow(t *testing.T) {
 		}
 		r.state(n, "pipelines", "running", 2+partitions)
 	}
-	apply(streams.How{}, "model-", 0, 1)
+	apply(change.How{}, "model-", 0, 1)
 	send()
-	apply(streams.How{FromStart: true}, "", 1, 3)
+	apply(change.How{FromStart: true}, "", 1, 3)
 	send()
-	apply(streams.How{}, "", 2, 2)
-	apply(streams.How{}, "", 3, 0) // keeps 2, while the first run may still have the third partition
+	apply(change.How{}, "", 2, 2)
+	apply(change.How{}, "", 3, 0) // keeps 2, while the first run may still have the third partition
 	send()
 	settled(2)
-	apply(streams.How{}, "", 4, 64) // more than the topic has, as after a restore to fewer partitions
+	apply(change.How{}, "", 4, 64) // more than the topic has, as after a restore to fewer partitions
 	n.crash()
 	n = r.run(t.TempDir(), options)
 	send()
@@ -111,7 +112,7 @@ func TestChangingTheShufflePartitionsLosesNoRow(t *testing.T) {
 		return false
 	}).Definition
 	d.ShufflePartitions = 2
-	if err := n.StorePipelines(t.Context(), device.Audit{}, streams.How{}, d); !errors.Is(err, pipeline.ErrDefinition) {
+	if err := n.StorePipelines(t.Context(), device.Audit{}, change.How{}, d); !errors.Is(err, pipeline.ErrDefinition) {
 		t.Errorf("another number for a suspended pipeline: %v", err)
 	}
 }

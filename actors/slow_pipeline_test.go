@@ -9,6 +9,7 @@ import (
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/change"
 	"github.com/gemello/gemello/sql/pipeline"
 )
 
@@ -25,7 +26,7 @@ func TestASlowPipelineStopsNoOtherTopicAndIsNamed(t *testing.T) {
 	slow := pipeline.Default()
 	slow.Name, slow.Query = "slow", "SELECT udf.f(v) AS r INTO decoded FROM frames"
 	slow.Functions = pipeline.FunctionsOf(map[string]string{"f": "function main(x) { for (var i = 0; i < 150000; i++) x += i % 7; return x; }"})
-	h.store(streams.How{}, slow)
+	h.store(change.How{}, slow)
 	h.apply("neighbor", "SELECT v INTO copied FROM frames")
 	h.apply("quick", "SELECT v INTO alarms FROM doors")
 	h.awaitRunning("slow", "neighbor", "quick")

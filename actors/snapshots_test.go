@@ -11,6 +11,7 @@ import (
 
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/change"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -40,8 +41,8 @@ func newAgedNode(t *testing.T) agedNode {
 
 func (h agedNode) fill() {
 	h.old("tele", h.base, 1, 2, 11, 21)
-	h.store(streams.How{FromStart: true}, counts("long", "tele", 600))
-	h.store(streams.How{FromStart: true}, counts("short", "tele", 10))
+	h.store(change.How{FromStart: true}, counts("long", "tele", 600))
+	h.store(change.How{FromStart: true}, counts("short", "tele", 10))
 	h.caughtUp("long")
 	h.caughtUp("short")
 	h.wantCounts("short", "10:2 20:1")
@@ -173,7 +174,7 @@ func TestAModuleResumesAfterItsInputWasTrimmed(t *testing.T) {
 	module.Messages = true
 	module.Functions = `{"f":"function main(s) { return s == 22 ? main(s) + 1 : 1 }"}`
 	module.Query = strings.Replace(module.Query, "COUNT(*)", "SUM(udf.f(DATEPART(second, t)))", 1)
-	h.store(streams.How{FromStart: true}, module)
+	h.store(change.How{FromStart: true}, module)
 	h.caughtUp("module")
 	h.waitFor("the release of the input", func() bool {
 		h.node.SaveInput("input", 4)
@@ -246,7 +247,7 @@ func TestAnEditLeavesIncompleteWindowsToTheQueryThatMarksThem(t *testing.T) {
 	h.waitFor("the loss", func() bool { return h.checkpoint().Pipelines[0].Loss.At != 0 })
 	edited := counts("long", "tele", 600)
 	edited.Query = strings.Replace(edited.Query, "COUNT(*)", "100 * COUNT(*)", 1)
-	h.store(streams.How{}, edited)
+	h.store(change.How{}, edited)
 	h.waitFor("the switch time", func() bool { return h.node.SharedSettings().Course("long").Deciding == 0 })
 	h.old("tele", h.base, 22, 601, 1201)
 	h.wantCounts("long", "600:1 1200:100")
@@ -257,10 +258,10 @@ func TestAChainLearnsOfRowsThatAreMissing(t *testing.T) {
 	writer, reader := counts("parts", "tele", 10), counts("total", "parts", 600)
 	writer.Query = "SELECT COUNT(*) AS n, System.Timestamp() AS t2 INTO parts FROM tele TIMESTAMP BY t GROUP BY TumblingWindow(second, 10)"
 	reader.Query = strings.Replace(reader.Query, "TIMESTAMP BY t", "TIMESTAMP BY t2", 1)
-	h.store(streams.How{FromStart: true}, writer)
+	h.store(change.How{FromStart: true}, writer)
 	h.caughtUp("parts")
 	h.rows("parts", 2)
-	h.store(streams.How{FromStart: true}, reader)
+	h.store(change.How{FromStart: true}, reader)
 	h.caughtUp("total")
 	h.stop()
 	h.deleteRecords("tele", 4) // the window that ends at second 30 gets no row

@@ -14,7 +14,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/partition/trial"
 	"github.com/gemello/gemello/actors/registry"
-	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/change"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -150,7 +150,7 @@ func TestABackfillWithTwinsNeedsTheHistoryOfItsMessages(t *testing.T) {
 			h.moveAndTell(fmt.Sprint("d00", i%2), fmt.Sprint("s", i))
 		}
 		h.expectSites("sites", 6)
-		err := h.node.StorePipelines(t.Context(), device.Audit{}, streams.How{FromStart: true}, past)
+		err := h.node.StorePipelines(t.Context(), device.Audit{}, change.How{FromStart: true}, past)
 		switch {
 		case earlier && (err == nil || !strings.Contains(err.Error(), "the twin history begins")):
 			t.Errorf("a start before the history: %v", err)
@@ -233,7 +233,7 @@ func TestWindowsStayOpenWhileTheirMessagesWaitForTwins(t *testing.T) {
 	ref := device.Ref{Device: "d000"}
 	h.tag("d000", `{"site":"a"}`)
 	count := func(name, key string) {
-		_, err := h.node.ApplyAs(t.Context(), device.Audit{}, streams.How{}, pipelines.Definition{
+		_, err := h.node.ApplyAs(t.Context(), device.Audit{}, change.How{}, pipelines.Definition{
 			Name: name, Late: 100 * windows.Millisecond, OnLate: "drop", Early: pipelines.DefaultEarly,
 			Query: `SELECT COUNT(*) AS n INTO ` + name + ` FROM devices GROUP BY deviceId, ` + key + `, TumblingWindow(millisecond, 50)`,
 		})

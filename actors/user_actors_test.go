@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/change"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
@@ -35,7 +36,7 @@ func newSummingRig(t *testing.T, source string) *summingRig {
 	r.createDevice("d1")
 	r.def.Name, r.def.Query, r.def.Late = "sums", "SELECT * INTO sums FROM actor.f("+source+" PARTITION BY deviceId)", 0
 	r.code("row.v")
-	r.put(streams.How{})
+	r.put(change.How{})
 	return r
 }
 
@@ -44,7 +45,7 @@ func (r *summingRig) code(term string) {
 		function onMessage(self, row) { self.state.sum = (self.state.sum ?? 0) + %s; self.emit(self.state) }`, term)})
 }
 
-func (r *summingRig) put(how streams.How) {
+func (r *summingRig) put(how change.How) {
 	r.t.Helper()
 	if _, err := r.node.ApplyAs(r.t.Context(), device.Audit{}, how, r.def); err != nil {
 		r.t.Fatal(err)
@@ -76,14 +77,14 @@ func TestAnActorKeepsItsStateThroughEditsAndALostStore(t *testing.T) {
 			r.add(1, 1)
 			r.code("10 * row.v")
 			r.def.StateTTL = windows.Day
-			r.put(streams.How{})
+			r.put(change.How{})
 			r.add(1, 11)
 			r.def.Query += " WHERE sum > 0"
-			r.put(streams.How{})
+			r.put(change.How{})
 			r.add(1, 21)
 			// The new run reads the earlier records again, and now gives them times after the switch.
 			r.def.Query = strings.Replace(r.def.Query, "PARTITION", "TIMESTAMP BY DATEADD(millisecond, 1500, EventEnqueuedUtcTime) PARTITION", 1)
-			r.put(streams.How{})
+			r.put(change.How{})
 			r.stop()
 			if err := os.RemoveAll(filepath.Join(r.dir, "cores")); err != nil {
 				t.Fatal(err)
@@ -100,7 +101,7 @@ func TestLoweringLateReleasesTheWaitingRowsOfAnActor(t *testing.T) {
 			r := newSummingRig(t, source)
 			r.def.Query = strings.Replace(r.def.Query, "PARTITION", "TIMESTAMP BY DATEADD(minute, COALESCE(ahead, 0), EventEnqueuedUtcTime) PARTITION", 1)
 			r.def.Late, r.def.OutOfOrder, r.def.OnLate = 12*windows.Hour, 12*windows.Hour, "drop"
-			r.put(streams.How{Restart: true})
+			r.put(change.How{Restart: true})
 			for _, row := range [][2]int{{4, 100}, {-60, 1}, {3, 10}} {
 				if source == "devices" {
 					r.tell(device.Ref{Device: "d1"}, "", fmt.Sprintf(`{"ahead":%d,"v":%%d}`, row[0]), row[1])
@@ -112,7 +113,7 @@ func TestLoweringLateReleasesTheWaitingRowsOfAnActor(t *testing.T) {
 				return slices.ContainsFunc(s.Partitions, func(p streams.Partition) bool { return !p.Merges && p.Figures.In == 3 })
 			})
 			r.def.Late, r.def.OutOfOrder = windows.Ticks(100*time.Millisecond), 0
-			r.put(streams.How{})
+			r.put(change.How{})
 			r.sums = []float64{1, 11, 111}
 			r.add(1, 112)
 			r.stop()
@@ -155,7 +156,7 @@ func TestWhatEndsTheStateOfAnActor(t *testing.T) {
 	if checked, err := r.node.Check(ctx, other); err != nil || !strings.Contains(fmt.Sprint(checked.Warnings), "from deviceId to site") {
 		t.Errorf("the check of another key: %+v, %v", checked, err)
 	}
-	r.put(streams.How{Restart: true})
+	r.put(change.How{Restart: true})
 	r.add(6, 6)
 	unused, err := r.node.DeleteActorTopics(ctx, nil)
 	if err != nil || len(unused) != 1 {
@@ -187,7 +188,7 @@ func TestOnlyARestartOrADeletionRemovesAnActor(t *testing.T) {
 	if err := r.node.ApplyPipelines(ctx, device.Audit{}, plain); err == nil || !strings.Contains(err.Error(), "--restart") {
 		t.Errorf("removing the actor: %v", err)
 	}
-	if err := r.node.ApplyPipelines(ctx, device.Audit{Actor: streams.ConfigurationActor}, plain); err != nil {
+	if err := r.node.ApplyPipelines(ctx, device.Audit{Actor: change.ConfigurationActor}, plain); err != nil {
 		t.Errorf("a configuration file keeps the node from starting: %v", err)
 	}
 	r.add(1, 2)
@@ -198,7 +199,7 @@ func TestOnlyARestartOrADeletionRemovesAnActor(t *testing.T) {
 		}
 	}
 	wantUnused(r.node.StopPipeline(ctx, "sums", device.Audit{}), 0)
-	r.put(streams.How{})
+	r.put(change.How{})
 	r.add(1, 3)
 	wantUnused(r.node.StopPipeline(ctx, "sums", device.Audit{}), 0)
 	wantUnused(r.node.DeletePipeline(ctx, "sums", device.Audit{}), 1)
@@ -207,13 +208,13 @@ func TestOnlyARestartOrADeletionRemovesAnActor(t *testing.T) {
 func TestALoadedKeyKeepsItsTypes(t *testing.T) {
 	r := newSummingRig(t, "readings")
 	r.def.Query = strings.Replace(r.def.Query, "deviceId", "deviceId, DATETIMEFROMPARTS(2026, 1, v, 0, 0, 0, 0)", 1)
-	r.put(streams.How{Restart: true})
+	r.put(change.How{Restart: true})
 	r.add(1, 1)
 	page, err := r.node.ActorState(t.Context(), streams.ActorQuery{Pipeline: "sums"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.put(streams.How{Restart: true})
+	r.put(change.How{Restart: true})
 	if err := r.node.SetActors(t.Context(), "sums", page.Keys, device.Audit{}); err != nil {
 		t.Fatal(err)
 	}
@@ -228,7 +229,7 @@ func TestALoadedKeyKeepsItsTypes(t *testing.T) {
 func TestAResetDoesNotGuessTheTypeOfAKey(t *testing.T) {
 	r := newSummingRig(t, "readings")
 	r.def.Query = strings.Replace(r.def.Query, "deviceId", "k", 1)
-	r.put(streams.How{Restart: true})
+	r.put(change.How{Restart: true})
 	r.produce("readings", map[string]any{"deviceId": "d1", "k": 7, "v": 1}, map[string]any{"deviceId": "d1", "k": "7", "v": 1})
 	r.rows("sums", 2)
 	reset := func(key string) (streams.ActorPage, error) {
@@ -247,18 +248,18 @@ func TestAResetDoesNotGuessTheTypeOfAKey(t *testing.T) {
 func TestTimersOverASilentTopicOutlastAnEditAndARestart(t *testing.T) {
 	r := newSummingRig(t, "readings")
 	r.def.Functions = pipeline.FunctionsOf(map[string]string{"f": ticking})
-	r.put(streams.How{})
+	r.put(change.How{})
 	r.produce("readings", map[string]any{"deviceId": "d1"})
 	r.fires("sums")
 	r.def.Query = strings.Replace(r.def.Query, "sums", "edited", 1)
-	r.put(streams.How{})
+	r.put(change.How{})
 	r.fires("edited")
 	r.stop()
 	r.start()
 	r.fires("edited")
 	r.fires("edited")
 	r.def.Query = "SELECT * INTO edited FROM readings"
-	if applied, err := r.node.ApplyAs(t.Context(), device.Audit{}, streams.How{Restart: true}, r.def); err != nil || !strings.Contains(fmt.Sprint(applied[0].Warnings), "no longer has actor.f") {
+	if applied, err := r.node.ApplyAs(t.Context(), device.Audit{}, change.How{Restart: true}, r.def); err != nil || !strings.Contains(fmt.Sprint(applied[0].Warnings), "no longer has actor.f") {
 		t.Errorf("removing the actor: %+v, %v", applied, err)
 	}
 }
@@ -267,14 +268,14 @@ func TestTimersInAChainOutlastAnEditOfTheSilentWriter(t *testing.T) {
 	r := newSummingRig(t, "devices")
 	writer := pipeline.Default()
 	writer.Name, writer.Query = "w", "SELECT deviceId, MAX(v) AS v, System.Timestamp() AS t INTO w FROM readings GROUP BY deviceId, Tumbling(millisecond, 200)"
-	r.store(streams.How{}, writer)
+	r.store(change.How{}, writer)
 	r.def.Query = "SELECT * INTO sums FROM actor.f(w TIMESTAMP BY t PARTITION BY deviceId)"
 	r.def.Functions = pipeline.FunctionsOf(map[string]string{"f": ticking})
-	r.put(streams.How{Restart: true})
+	r.put(change.How{Restart: true})
 	r.produce("readings", map[string]any{"deviceId": "d1"})
 	r.fires("sums")
 	writer.Query = strings.Replace(writer.Query, "MAX", "MIN", 1)
-	r.store(streams.How{}, writer)
+	r.store(change.How{}, writer)
 	for range 3 { // until well after the old query has retired
 		r.fires("sums")
 	}

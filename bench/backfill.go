@@ -16,7 +16,7 @@ import (
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/partition/pipelines"
-	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/change"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -139,7 +139,7 @@ func (r *backfillRun) writeHistory(ctx context.Context) error {
 }
 
 // apply applies a pipeline, and waits until it has read what the topic held then.
-func (r *backfillRun) apply(ctx context.Context, how streams.How, name, query string) error {
+func (r *backfillRun) apply(ctx context.Context, how change.How, name, query string) error {
 	ends, err := r.log.Stable(ctx, backfillTopic)
 	if err != nil {
 		return err
@@ -166,7 +166,7 @@ func (r *backfillRun) apply(ctx context.Context, how streams.How, name, query st
 
 // measure returns how long the backfill takes until it has joined the live pipeline.
 func (r *backfillRun) measure(ctx context.Context) (took time.Duration, err error) {
-	if err := r.apply(ctx, streams.How{}, "live", "SELECT deviceId, sent INTO live FROM readings WHERE sent > 0"); err != nil {
+	if err := r.apply(ctx, change.How{}, "live", "SELECT deviceId, sent INTO live FROM readings WHERE sent > 0"); err != nil {
 		return 0, err
 	}
 	query := "SELECT deviceId, COUNT(*) AS n, AVG(temperature) AS mean INTO history FROM readings WHERE sent = 0 GROUP BY deviceId, TumblingWindow(minute, 10)"
@@ -183,7 +183,7 @@ func (r *backfillRun) measure(ctx context.Context) (took time.Duration, err erro
 		pause.For(loading, backfillBaseline)
 		began := time.Now()
 		r.began.Store(began.UnixNano())
-		err := r.apply(loading, streams.How{FromStart: true}, "history", query)
+		err := r.apply(loading, change.How{FromStart: true}, "history", query)
 		took = time.Since(began)
 		pause.For(loading, backfillBaseline) // the rows that the join has delayed are still to come
 		return err

@@ -30,7 +30,7 @@ func (g *gateway) openInputs(ctx context.Context, p *hub.Parts, role *hub.Role) 
 	store := int64(p.Config.Edge.StoreBytes)
 	total, _ := memory.Total(p.Config)
 	g.pipelines = pipelines.New(pipelines.Options{
-		Runner: p.Actors.Runner, Log: p.Log, Record: p.Actors.TelemetryRecord, Hub: p.Config.Hub, DeviceID: g.connection.DeviceID,
+		Runner: p.Actors.Runner, Editor: p.Actors.Editor, Log: p.Log, Record: p.Actors.TelemetryRecord, Hub: p.Config.Hub, DeviceID: g.connection.DeviceID,
 		Dir: filepath.Join(p.Data.Path, "edge", "files"), File: g.uplink.File, OutputBytes: max(store/8, minOutputBytes),
 		TotalMemory: total, InputsChanged: func() { g.inputs.Refresh() }, Logger: g.logger, Registerer: p.Registerer,
 	})

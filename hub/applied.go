@@ -67,7 +67,7 @@ func applySections(ctx context.Context, cfg *config.Config, env *Env, node *acto
 		return err
 	}
 	// The history opens later, and then answers for each source.
-	node.SetSourceRetention(func(context.Context, string) time.Duration {
+	node.Catalog.SetSourceRetention(func(context.Context, string) time.Duration {
 		return time.Duration(max(cfg.History.Keep, cfg.Log.Retention))
 	})
 	if err := s.pipelines(ctx, node, cfg.Pipelines); err != nil {

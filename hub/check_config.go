@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"strings"
 
-	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/hub/bridges"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
@@ -23,7 +23,7 @@ func CheckConfig(c *config.Config, stored bool) error {
 		return err
 	}
 	for _, d := range c.Pipelines {
-		if err := cmp.Or(d.ReplaceRegistries(printableRegistry), streams.CheckConfigured(c.Hub, d, stored)); err != nil {
+		if err := cmp.Or(d.ReplaceRegistries(printableRegistry), catalog.CheckConfigured(c.Hub, d, stored)); err != nil {
 			return refusedPipeline(err)
 		}
 	}

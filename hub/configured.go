@@ -7,7 +7,8 @@ import (
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/partition/devices"
-	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/catalog"
+	"github.com/gemello/gemello/actors/streams/change"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/config"
@@ -80,25 +81,25 @@ func applyPipelines(ctx context.Context, node *actors.Node, defs []pipeline.Defi
 	if len(defs) == 0 {
 		return nil
 	}
-	by := device.Audit{Actor: streams.ConfigurationActor}
+	by := device.Audit{Actor: change.ConfigurationActor}
 	for i := range defs {
 		err := defs[i].ReplaceRegistries(func(url string) (string, error) {
 			if _, err := printableRegistry(url); err != nil {
 				return "", err
 			}
-			return node.Schemas.Introduce(ctx, url, by)
+			return node.Catalog.Schemas.Introduce(ctx, url, by)
 		})
 		if err != nil {
 			return refusedPipeline(err)
 		}
 	}
 	err := node.ApplyPipelines(ctx, by, defs...)
-	if !errors.Is(err, streams.ErrOwnTopic) {
+	if !errors.Is(err, catalog.ErrOwnTopic) {
 		return refusedPipeline(err)
 	}
 	// An earlier release ran such a pipeline: the node starts as before.
 	for _, d := range defs {
-		if err = node.ApplyPipelines(ctx, by, d); errors.Is(err, streams.ErrOwnTopic) {
+		if err = node.ApplyPipelines(ctx, by, d); errors.Is(err, catalog.ErrOwnTopic) {
 			err = node.KeepPipelines(ctx, by, d)
 		}
 		if err != nil {

@@ -95,7 +95,7 @@ type Parts struct {
 
 func (n *nodeServers) parts(access *admission.Hub) *Parts {
 	return &Parts{
-		Env: n.Env, Config: n.cfg, Actors: n.node, Log: n.log, Access: access, DeviceCAs: n.cas, Files: n.files, Sealer: n.sealer, Schemas: n.node.Schemas,
+		Env: n.Env, Config: n.cfg, Actors: n.node, Log: n.log, Access: access, DeviceCAs: n.cas, Files: n.files, Sealer: n.sealer, Schemas: n.node.Catalog.Schemas,
 		Registerer: n.registry, Refused: n.refusals.Note, Trouble: n.disk.Trouble, OtherNodes: n.sharingOptions().Peers, HTTPSHost: n.filesHost(""),
 		Memory: n.memory, DiskFree: n.disk.free, Users: n.accounts().Users, Topics: claims.Topics{Node: n.node, Log: n.log, Hub: n.cfg.Hub},
 		Groups: n.groups, GroupTags: n.groupTags.OfGroups, Lead: n.leading.Add, LogOutage: n.logOutage(),

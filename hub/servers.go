@@ -93,7 +93,7 @@ func (n *nodeServers) serve(ctx context.Context) error {
 		n.groupTags.Add(h.TagReaders, h.TagWriters)
 	}
 	n.pipelines = pipelineadmin.Pipelines{Node: n.node, Repairs: n.features.repairs(), Past: parts.Past, Rewriter: parts.Rewriter, Gateway: parts.IsGateway()}
-	n.node.SetSourceRetention(n.pipelines.SourceRetention)
+	n.node.Catalog.SetSourceRetention(n.pipelines.SourceRetention)
 	n.pipelines.LogRetention(ctx, n.Env.Logger, n.cfg.Pipelines)
 	n.node.SetPatchCheck(n.groupTags.StepCheck(n.Env.Clock.Now))
 	if n.role, err = n.openRole(ctx, parts); err != nil {

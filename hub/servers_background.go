@@ -74,7 +74,7 @@ func (n *nodeServers) addBackground(g *actor.Group, s *service, in *intake, admi
 func (n *nodeServers) watchSetbacks(ctx context.Context) error {
 	runs := func(p int32) bool { return n.node.Runs(p % n.node.Partitions()) } // a topic may have more partitions than the hub
 	return n.setbacks.Run(ctx, n.node.SharedSettings(), runs, func() (inputs []string) {
-		for _, f := range n.node.Flows() {
+		for _, f := range n.node.Catalog.Flows() {
 			inputs = append(inputs, f.From)
 		}
 		return inputs

@@ -83,7 +83,7 @@ func (n *nodeServers) admin(ctx context.Context, filters *ipFilters, health api.
 		Token: n.Env.AdminToken, Hosts: adminHosts(n.cfg), Hostnames: n.cfg.Hostnames, HubName: n.cfg.Hub,
 		Hub: n.node, Methods: n.node, Commands: n.node, Jobs: n.node, GroupJobs: n.node, Configurations: n.node,
 		Queries: n.node, Live: liveQueries{n.node}, Latest: n.node, Indexes: n.node, Moves: n.node, Histories: n.node, Verdicts: n.node,
-		Backups: backupAdapter{n}, Pipelines: n.pipelines, Schemas: n.node.Schemas, ActorStates: pipelineadmin.ActorStates{Node: n.node},
+		Backups: backupAdapter{n}, Pipelines: n.pipelines, Schemas: n.node.Catalog.Schemas, ActorStates: pipelineadmin.ActorStates{Node: n.node},
 		References: pipelineadmin.References{Node: n.node}, TopicManager: n.topicManager(), Resources: n.resources,
 		Groups: n.groups, GroupDevices: n.node, SensorGateways: n.node.Sensors(), Tags: n.groupTags, UserWarnings: n.userWarnings,
 		Routes: n.features.adminRoutes, KeySource: n.features.keySource, Revoked: n.node.Revoked, IsGateway: n.Env.IsGateway(),

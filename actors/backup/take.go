@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/actors/twinfeed"
 	"github.com/gemello/gemello/persistence/backupfile"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -32,6 +33,7 @@ type Options struct {
 	Devices   *registry.Registry
 	Twins     *twinfeed.Keeper
 	Pipelines *streams.Runner
+	Catalog   *catalog.Catalog
 
 	Files   []File
 	WithKey bool   // Files contains the hub key
@@ -99,7 +101,7 @@ func (t *taker) gather(ctx context.Context) (err error) {
 		return err
 	}
 
-	t.twinPaths = t.Pipelines.TwinPaths()
+	t.twinPaths = t.Catalog.TwinPaths()
 	if len(t.twinPaths) > 0 {
 		t.header.Announce(backupfile.KindTopic)
 	}

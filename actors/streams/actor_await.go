@@ -35,13 +35,13 @@ func (*actorBacklog) toRunner() {}
 // AwaitActors waits until a pipeline's actors have committed the effects of the input that is in the log
 // now, or until ctx ends. It does not wait for a pipeline that cannot run, nor for windows to close.
 func (rn *Runner) AwaitActors(ctx context.Context, d *pipelines.Definition) {
-	if state := rn.pipelineStatus(ctx, *d, reports{}).State; state == "waiting" || state == "suspended" {
+	if state := rn.PipelineStatus(ctx, *d, Reports{}).State; state == "waiting" || state == "suspended" {
 		return
 	}
-	sources := rn.awaitSources(ctx, d)
-	queries, _ := rn.compile(d, !sources.merged) // a pipeline that does not compile is waiting
+	sources := rn.AwaitSources(ctx, d)
+	queries, _ := rn.catalog.PlanFor(d, !sources.Merged) // a pipeline that does not compile is waiting
 	for _, s := range sources.running {
-		if !rn.isShuffle(s.topic) {
+		if !rn.catalog.IsShuffle(s.topic) {
 			rn.awaitBacklog(ctx, s, d.Name)
 			continue
 		}
@@ -55,7 +55,7 @@ func (rn *Runner) AwaitActors(ctx context.Context, d *pipelines.Definition) {
 }
 
 func (rn *Runner) awaitBacklog(ctx context.Context, s *source, name string) {
-	ends, err := rn.log.Offsets(ctx, s.topic)
+	ends, err := rn.Log.Offsets(ctx, s.topic)
 	if err != nil {
 		return
 	}

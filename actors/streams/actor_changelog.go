@@ -71,7 +71,7 @@ func (c *pipelinesCore) fillNewTables() error {
 // readTable brings a table up to the end of its topic. If the topic is missing, a new table does not become
 // ready. The hub never creates such a topic again, because the actors would silently start from nothing.
 func (c *pipelinesCore) readTable(ctx context.Context, t *pipelines.ActorTable, fenced bool) error {
-	log, now := c.runner.log, windows.TickOf(c.runner.Group.Clocks().Stamp)
+	log, now := c.runner.Log, windows.TickOf(c.runner.Group.Clocks().Stamp)
 	there, err := log.PartitionOffsets(ctx, t.Topic, c.partition)
 	// A broker may not have heard of a new topic yet.
 	for try := 0; fenced && try < 5 && errors.Is(err, eventlog.ErrNoTopic) && pause.For(ctx, 200*time.Millisecond); try++ {
@@ -108,7 +108,7 @@ func (c *pipelinesCore) usableCopy(ctx context.Context, t *pipelines.ActorTable,
 			"pipeline", t.Pipeline, "topic", t.Topic, "partition", c.partition, "was_at", s.Offset, "ends_at", there.High)
 		return false
 	}
-	configs, _ := c.runner.log.DescribeConfigs(ctx, t.Topic) // a hosted log may not tell
+	configs, _ := c.runner.Log.DescribeConfigs(ctx, t.Topic) // a hosted log may not tell
 	kept, known := configs[t.Topic].Number("delete.retention.ms")
 	if !known {
 		kept = windows.Day.Millis() // Kafka's default
@@ -122,7 +122,7 @@ func (c *pipelinesCore) MarkChangelogs(ctx context.Context) {
 	defer cancel()
 	for _, t := range c.ActorTables() {
 		now := windows.TickOf(c.runner.Group.Clocks().Stamp)
-		if there, err := c.runner.log.PartitionOffsets(ctx, t.Topic, c.partition); err == nil && t.Ready {
+		if there, err := c.runner.Log.PartitionOffsets(ctx, t.Topic, c.partition); err == nil && t.Ready {
 			t.Synced = actor.Synced{Offset: there.High, At: now}
 		}
 	}

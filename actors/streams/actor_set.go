@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/fanout"
 	"github.com/gemello/gemello/sql"
@@ -19,13 +20,13 @@ import (
 // repeat the call. The audit record is durable before.
 func (rn *Runner) SetActors(ctx context.Context, name string, views []actor.View, a device.Audit) error {
 	if !rn.Settings.Has(settings.SnapshotsReady) { // an earlier build would take the request for a listing
-		return upgradeError(name, "loading the state of actors")
+		return catalog.UpgradeError(name, "loading the state of actors")
 	}
 	requests, err := rn.setRequests(ctx, name, views)
 	if err != nil {
 		return err
 	}
-	ends, err := rn.deviceLogEnds(ctx) // all devices were found before
+	ends, err := rn.catalog.DeviceLogEnds(ctx) // all devices were found before
 	if err != nil {
 		return err
 	}
@@ -34,7 +35,7 @@ func (rn *Runner) SetActors(ctx context.Context, name string, views []actor.View
 	}
 	return fanout.Each(ctx, int32(len(requests)), func(ctx context.Context, i int32) error {
 		m := requests[i]
-		if m.Source == rn.topics.DeviceLog {
+		if m.Source == rn.Topics.DeviceLog {
 			m.Page.Since = ends[m.Partition] - 1
 		}
 		_, err := rn.askActors(ctx, m)
@@ -44,11 +45,11 @@ func (rn *Runner) SetActors(ctx context.Context, name string, views []actor.View
 
 // setRequests checks keys, and returns a request for each table that gets any of them.
 func (rn *Runner) setRequests(ctx context.Context, name string, views []actor.View) (requests []*actorKeys, err error) {
-	d := rn.storedPipeline(name)
+	d := rn.catalog.Stored(name)
 	if d.Name == "" {
-		return nil, fmt.Errorf("%w: %q", ErrNoPipeline, name)
+		return nil, fmt.Errorf("%w: %q", catalog.ErrNoPipeline, name)
 	}
-	queries, err := rn.compile(&d, true)
+	queries, err := rn.catalog.PlanFor(&d, true)
 	if err != nil {
 		return nil, err
 	}
@@ -66,7 +67,7 @@ func (rn *Runner) setRequests(ctx context.Context, name string, views []actor.Vi
 			tables[node] = rn.partsOfActor(&d, node, ActorQuery{})
 		}
 		m := &tables[node][ActorPartition(node.Actor(), entry.Tuple, int32(len(tables[node])))]
-		if m.Source == rn.topics.DeviceLog {
+		if m.Source == rn.Topics.DeviceLog {
 			if err := rn.checkDeviceOf(ctx, &views[i], node.Actor()); err != nil {
 				return nil, err
 			}

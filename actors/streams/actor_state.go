@@ -14,8 +14,10 @@ import (
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/actor"
 	"github.com/gemello/gemello/windows"
@@ -92,7 +94,7 @@ func (rn *Runner) ResetActors(ctx context.Context, q ActorQuery, a device.Audit)
 func (rn *Runner) auditActors(ctx context.Context, action, name string, a device.Audit) error {
 	return rn.Settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
 		key := settings.Pipeline + name
-		return []settings.Entry{{Key: key, Value: values[key], Audit: pipelineAudit(action, name, a)}}, nil
+		return []settings.Entry{{Key: key, Value: values[key], Audit: catalog.PipelineAudit(action, name, a)}}, nil
 	})
 }
 
@@ -186,11 +188,11 @@ func (p *ActorPage) add(r *actorKeysReply, forgotten bool) error {
 
 // actorParts returns a request for each range of a table that a query selects.
 func (rn *Runner) actorParts(q ActorQuery) (parts []actorKeys, err error) {
-	d := rn.storedPipeline(q.Pipeline)
+	d := rn.catalog.Stored(q.Pipeline)
 	if d.Name == "" {
-		return nil, fmt.Errorf("%w: %q", ErrNoPipeline, q.Pipeline)
+		return nil, fmt.Errorf("%w: %q", catalog.ErrNoPipeline, q.Pipeline)
 	}
-	queries, err := rn.compile(&d, true)
+	queries, err := rn.catalog.PlanFor(&d, true)
 	if err != nil {
 		return nil, err
 	}
@@ -216,9 +218,9 @@ func (rn *Runner) partsOfActor(d *pipelines.Definition, node *sql.Query, q Actor
 	topic := ActorTopic(rn.Hub, rn.Group.Partitions, d, op)
 	switch {
 	case op.Device < 0:
-		source = rn.shuffleOf(d).Name
+		source = rn.catalog.ShuffleOf(d).Name
 	case node.FromDevices:
-		source = rn.topics.DeviceLog
+		source = rn.Topics.DeviceLog
 	default:
 		topic.Partitions = 1 // the input of a gateway's module
 	}
@@ -281,4 +283,12 @@ func (rn *Runner) answerActorKeys(ctx context.Context, m *actorKeys) (*actorKeys
 		r.Views, err = json.Marshal(views)
 	}
 	return r, err
+}
+
+// ActorTopic returns the topic for the state of one of a definition's actors, in a hub with a number of partitions.
+func ActorTopic(hub string, partitions int32, d *pipelines.Definition, op *sql.Actor) eventlog.TopicSpec {
+	if op.Device < 0 {
+		partitions = d.ShuffleWidth(partitions)
+	}
+	return eventlog.ActorStateTopic(hub, d.Actors.Map()[op.ID()], partitions)
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/eventlog/signin"
 	"github.com/gemello/gemello/persistence/logserver"
@@ -23,7 +24,7 @@ func TestABackupWarnsOfASourceThatItMayNotDescribe(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer log.Close()
-	survey := positionSurvey{rn: &Runner{log: log}}
+	survey := positionSurvey{rn: &Runner{Env: catalog.Env{Log: log}}}
 	for topic, warns := range map[string]bool{"closed": true, "open-but-missing": false} {
 		var at BackupPosition
 		err := survey.place(t.Context(), &runAt{}, topic, &at)

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/actors/streams/reach"
 	"github.com/gemello/gemello/internal/fanout"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
@@ -32,7 +33,7 @@ func (s *positionSurvey) describeQuery(ctx context.Context, r *runAt, query int)
 				open = open || at.OpenWindows > 0
 				fed = fed || at.position > at.From
 				behind = behind || at.Lane.Behind
-				if !s.rn.isShuffle(topic) {
+				if !s.rn.catalog.IsShuffle(topic) {
 					newest = max(newest, windows.Tick(at.MaxTs), windows.Tick(at.Watermark))
 				}
 			}
@@ -51,7 +52,7 @@ func (s *positionSurvey) describeQuery(ctx context.Context, r *runAt, query int)
 		described.State = append(described.State, "the input that it had not read at the backup")
 	}
 	if len(described.State) > 0 && newest > windows.MinTick {
-		described.Open = new(windows.UpTo(switchAfterLoss(q.Parts(), q.Parts(), newest, newest)))
+		described.Open = new(windows.UpTo(reach.SwitchAfterLoss(q.Parts(), q.Parts(), newest, newest)))
 		if _, times := s.written(r, query); len(times) > 0 {
 			described.Open.After = slices.Min(times)
 		}
@@ -62,7 +63,7 @@ func (s *positionSurvey) describeQuery(ctx context.Context, r *runAt, query int)
 // idsOf returns the IDs that the parts of a query can have in checkpoints.
 func (s *positionSurvey) idsOf(r *runAt, query int) []string {
 	queries, _ := s.plan(r, query)
-	return slices.Concat(pipelines.QueryIDs(&r.def, queries)[query], pipelines.QueryIDs(&r.def, r.topics.plans[0])[query])
+	return slices.Concat(pipelines.QueryIDs(&r.def, queries)[query], pipelines.QueryIDs(&r.def, r.topics.Plan)[query])
 }
 
 // rowsWait reports whether rows wait for an actor of a run. A core that does not answer may have such rows.
@@ -83,13 +84,13 @@ func (s *positionSurvey) rowsWait(ctx context.Context, r *runAt) bool {
 
 // keepsActorRows reports whether a query keeps the rows of an actor in a step that is not an actor.
 func keepsActorRows(q *sql.Query) bool {
-	return slices.ContainsFunc(afterActors(q.Parts()), func(n *sql.Query) bool { return n.Actor() == nil })
+	return slices.ContainsFunc(reach.AfterActors(q.Parts()), func(n *sql.Query) bool { return n.Actor() == nil })
 }
 
 // noteLosses adds what a restore loses even if all of the user's topics remain.
 func (s *positionSurvey) noteLosses(r *runAt, at *BackupPosition) {
 	at.Course.Current.Partial = maps.Clone(r.course.Current.Partial)
-	for i, q := range r.topics.plans[0] {
+	for i, q := range r.topics.Plan {
 		at.keepMarks(r, i, s.idsOf(r, i))
 		described := &at.Queries[i]
 		switch {

@@ -10,6 +10,8 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/actors/streams/catalog"
+	"github.com/gemello/gemello/actors/streams/reach"
 	"github.com/gemello/gemello/internal/fanout"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -29,9 +31,9 @@ const (
 type positionSurvey struct {
 	rn       *Runner
 	patience context.Context // ends the waits, but not the requests
-	cores    map[*source][]committedCore
-	ranges   logRanges       // from before the first checkpoint of each topic was read
-	behind   map[string]bool // the topics whose cores have not committed those ranges
+	cores    map[*source][]CommittedCore
+	ranges   catalog.LogRanges // from before the first checkpoint of each topic was read
+	behind   map[string]bool   // the topics whose cores have not committed those ranges
 }
 
 // queryAt is the checkpoint entry of a query, with the next offset that the query reads.
@@ -44,7 +46,7 @@ type queryAt struct {
 type runAt struct {
 	def     pipelines.Definition
 	course  settings.Course
-	topics  pipelineTopics
+	topics  catalog.Compiled
 	entries map[string][][]queryAt // by topic and partition
 	// unsettled says that a partition has not begun the run, or has committed only a part of a step.
 	unsettled bool
@@ -59,9 +61,9 @@ type runAt struct {
 func (rn *Runner) BackupPositions(ctx context.Context, defs []pipelines.Definition) (positions map[string]*BackupPosition, warnings []string, err error) {
 	patience, cancel := context.WithTimeout(ctx, positionsTimeout)
 	defer cancel()
-	for version := rn.Settings.Version(); rn.reconciled.Load() < version && pause.For(patience, positionsPoll); {
+	for version := rn.Settings.Version(); !rn.HasReconciled(version) && pause.For(patience, positionsPoll); {
 	}
-	s := &positionSurvey{rn: rn, patience: patience, cores: map[*source][]committedCore{}, ranges: logRanges{}, behind: map[string]bool{}}
+	s := &positionSurvey{rn: rn, patience: patience, cores: map[*source][]CommittedCore{}, ranges: catalog.LogRanges{}, behind: map[string]bool{}}
 	positions = map[string]*BackupPosition{}
 	var continuing []string
 	for _, d := range defs {
@@ -70,12 +72,12 @@ func (rn *Runner) BackupPositions(ctx context.Context, defs []pipelines.Definiti
 			return nil, nil, fmt.Errorf("cannot back up the position of pipeline %s: %w", d.Name, err)
 		}
 		positions[d.Name] = at
-		warnings = append(warnings, at.warnings(d.Name, rn.log.Remote())...)
+		warnings = append(warnings, at.warnings(d.Name, rn.Log.Remote())...)
 		if len(at.TopicIDs) > 0 {
 			continuing = append(continuing, d.Name)
 		}
 	}
-	return positions, append(warnings, repeatWarning(continuing, rn.log.Remote())...), nil
+	return positions, append(warnings, repeatWarning(continuing, rn.Log.Remote())...), nil
 }
 
 func (s *positionSurvey) position(ctx context.Context, d pipelines.Definition) (*BackupPosition, error) {
@@ -84,8 +86,8 @@ func (s *positionSurvey) position(ctx context.Context, d pipelines.Definition) (
 		return nil, err
 	}
 	at := &BackupPosition{
-		Version: positionVersion, TopicIDs: map[string]string{}, Lookback: longestLookback(r.topics.plans[0]),
-		Twins: hasLabels(r.topics.plans[0]) && twinUseOf(r.topics.plans[0]).columns,
+		Version: positionVersion, TopicIDs: map[string]string{}, Lookback: reach.LongestLookback(r.topics.Plan),
+		Twins: reach.HasLabels(r.topics.Plan) && catalog.TwinUseOf(r.topics.Plan).Columns,
 		Course: settings.Course{
 			Current: settings.Run{
 				Edited: true, Regroups: r.def.Regroup, RegroupsOver: r.def.RegroupOver, After: r.course.Current.After,
@@ -94,7 +96,7 @@ func (s *positionSurvey) position(ctx context.Context, d pipelines.Definition) (
 			Origin: map[string][]int64{}, Began: r.course.Began, Backfilled: r.course.Backfilled, From: r.course.From, Gaps: r.course.Gaps,
 		},
 	}
-	for i := range r.topics.plans[0] {
+	for i := range r.topics.Plan {
 		at.Queries = append(at.Queries, s.describeQuery(ctx, r, i))
 		written, err := s.cut(ctx, r, i, at)
 		if err != nil {
@@ -102,7 +104,7 @@ func (s *positionSurvey) position(ctx context.Context, d pipelines.Definition) (
 		}
 		at.Course.Current.Written = append(at.Course.Current.Written, written)
 	}
-	for _, topic := range r.topics.sourceTopics() {
+	for _, topic := range r.topics.SourceTopics() {
 		if s.outlastsHub(topic) {
 			err = errors.Join(err, s.place(ctx, r, topic, at))
 		}
@@ -128,13 +130,13 @@ func (s *positionSurvey) awaitRun(ctx context.Context, d pipelines.Definition, r
 func (s *positionSurvey) readRun(ctx context.Context, d pipelines.Definition) (*runAt, error) {
 	r := &runAt{course: s.rn.Settings.Course(d.Name), entries: map[string][][]queryAt{}, previousReached: windows.Unset}
 	r.def = r.course.Current.Of(d)
-	r.topics, _ = s.rn.topicsOf(&r.def) // a pipeline that does not compile has no queries and no sources
+	r.topics, _ = s.rn.catalog.Compile(&r.def) // a pipeline that does not compile has no queries and no sources
 	// These runs divide their rows from those of the previous run in ways that a position cannot express.
 	run := &r.course.Current
 	r.unsettled = (run.Inherits || run.Retimed) && !run.Begun
-	sources, _ := s.rn.sourcesOf(&r.def)
-	r.unsettled = r.unsettled || (sources.starting && !s.rn.isWaiting(d.Name))
-	ids := slices.Concat(slices.Concat(pipelines.QueryIDs(&r.def, r.topics.plans[0]), pipelines.QueryIDs(&r.def, r.topics.plans[1]))...)
+	sources, _ := s.rn.SourcesOf(&r.def)
+	r.unsettled = r.unsettled || (sources.starting && !s.rn.IsWaiting(d.Name))
+	ids := slices.Concat(slices.Concat(pipelines.QueryIDs(&r.def, r.topics.Plan), pipelines.QueryIDs(&r.def, r.topics.MergingPlan))...)
 	for _, source := range sources.running {
 		cores, err := s.coresOf(ctx, source)
 		if err != nil {
@@ -143,9 +145,9 @@ func (s *positionSurvey) readRun(ctx context.Context, d pipelines.Definition) (*
 		r.unread = r.unread || s.behind[source.topic]
 		for _, core := range cores[:min(len(cores), int(source.partitionsOf(d.Name)))] {
 			var list []queryAt
-			for _, entry := range core.entries(d.Name) {
+			for _, entry := range core.Entries(d.Name) {
 				if !slices.Contains(ids, entry.ID) {
-					if !s.rn.isShuffle(source.topic) {
+					if !s.rn.catalog.IsShuffle(source.topic) {
 						r.previousReached = max(r.previousReached, windows.Tick(entry.MaxTs), windows.Tick(entry.Watermark))
 					}
 					continue
@@ -165,27 +167,27 @@ func (s *positionSurvey) readRun(ctx context.Context, d pipelines.Definition) (*
 }
 
 // coresOf reads checkpoints from the log, because those that this node has followed may lack the last commit.
-func (s *positionSurvey) coresOf(ctx context.Context, source *source) ([]committedCore, error) {
+func (s *positionSurvey) coresOf(ctx context.Context, source *source) ([]CommittedCore, error) {
 	if cores, ok := s.cores[source]; ok {
 		return cores, nil
 	}
-	ends, err := s.ranges.of(ctx, s.rn, source.topic)
+	ends, err := s.ranges.Of(ctx, s.rn.Log, source.topic)
 	if err != nil && !errors.Is(err, eventlog.ErrNoTopic) && !eventlog.Denied(err) {
 		return nil, err
 	}
 	hosts := source.hosts()
 	unread := make([]bool, len(hosts))
-	s.cores[source], err = fanout.Collect(ctx, int32(len(hosts)), func(ctx context.Context, p int32) (committedCore, error) {
-		core := committedCore{Checkpoint: &recovery.Checkpoint{}}
-		rec, found, err := s.rn.log.LastByKey(ctx, s.rn.topics.Checkpoints, hosts[p].Book(), []byte(hosts[p].Name))
+	s.cores[source], err = fanout.Collect(ctx, int32(len(hosts)), func(ctx context.Context, p int32) (CommittedCore, error) {
+		core := CommittedCore{Checkpoint: &recovery.Checkpoint{}}
+		rec, found, err := s.rn.Log.LastByKey(ctx, s.rn.Topics.Checkpoints, hosts[p].Book(), []byte(hosts[p].Name))
 		if found {
 			core.Checkpoint, err = recovery.DecodeCheckpoint(rec.Value)
 		}
 		if err != nil {
 			return core, err
 		}
-		first, err := s.rn.log.FirstMatch(ctx, source.topic, p, core.Offset, ends[p].Stable, func(r *eventlog.Record) bool {
-			return source.topic != s.rn.topics.DeviceLog || isTelemetry(r)
+		first, err := s.rn.Log.FirstMatch(ctx, source.topic, p, core.Offset, ends[p].Stable, func(r *eventlog.Record) bool {
+			return source.topic != s.rn.Topics.DeviceLog || catalog.IsTelemetry(r)
 		})
 		if eventlog.Denied(err) || eventlog.Unreadable(err) { // one stuck pipeline must not prevent all backups
 			unread[p] = true
@@ -200,20 +202,20 @@ func (s *positionSurvey) coresOf(ctx context.Context, source *source) ([]committ
 
 // plan returns the plan by which a query runs, and the topic whose cores write the query's rows.
 func (s *positionSurvey) plan(r *runAt, query int) (queries []*sql.Query, topic string) {
-	queries = r.topics.plans[0]
+	queries = r.topics.Plan
 	topic = s.topicOf(queries[query].First())
-	if r.topics.several == nil && (queries[query].Shuffles() || len(r.entries[topic]) > 1) {
-		queries = r.topics.plans[1]
+	if r.topics.Unmergeable == nil && (queries[query].Shuffles() || len(r.entries[topic]) > 1) {
+		queries = r.topics.MergingPlan
 	}
 	if queries[query].Shuffles() {
-		topic = r.topics.shuffle.Name
+		topic = r.topics.Shuffle.Name
 	}
 	return queries, topic
 }
 
 func (s *positionSurvey) topicOf(leaf *sql.Query) string {
 	if leaf.FromDevices {
-		return s.rn.topics.DeviceLog
+		return s.rn.Topics.DeviceLog
 	}
 	return leaf.Source
 }
@@ -232,10 +234,10 @@ func (s *positionSurvey) written(r *runAt, query int) (topic string, times []win
 		i := slices.IndexFunc(list, func(at queryAt) bool { return at.ID == id })
 		if i >= 0 && windows.Tick(list[i].Watermark) > windows.MinTick {
 			written = windows.Tick(list[i].Watermark)
-			if w := rowWindow(q); w == nil || !w.StartInclusive { // see includeRowsAtWatermark
+			if w := reach.RowWindow(q); w == nil || !w.StartInclusive { // see includeRowsAtWatermark
 				written--
 			}
-			written = lastRowTime([]*sql.Query{q}, written)
+			written = reach.LastRowTime([]*sql.Query{q}, written)
 		}
 		// The run may still be catching up after an earlier restore.
 		if earlier := restoredDuty(&r.course.Current, topic, int32(p)).Written; query < len(earlier) {
@@ -250,10 +252,10 @@ func (s *positionSurvey) written(r *runAt, query int) (topic string, times []win
 // on a partition without a start.
 func (s *positionSurvey) cut(ctx context.Context, r *runAt, query int, at *BackupPosition) (windows.Tick, error) {
 	topic, times := s.written(r, query)
-	switch q := r.topics.plans[0][query]; {
+	switch q := r.topics.Plan[query]; {
 	case len(times) == 0 || !slices.ContainsFunc(at.Queries[query].Sources, s.outlastsHub):
 		return windows.Unset, nil
-	case !s.rn.isShuffle(topic):
+	case !s.rn.catalog.IsShuffle(topic):
 		return slices.Max(times), nil
 	case q.HasActor() && !keepsActorRows(q): // the state of each key says which rows the actor has had
 		return slices.Min(times), nil
@@ -273,7 +275,7 @@ func (s *positionSurvey) cut(ctx context.Context, r *runAt, query int, at *Backu
 
 // place makes step 3 of [BackupPosition] for one source.
 func (s *positionSurvey) place(ctx context.Context, r *runAt, topic string, at *BackupPosition) error {
-	info, err := s.rn.log.Topic(ctx, topic)
+	info, err := s.rn.Log.Topic(ctx, topic)
 	if errors.Is(err, eventlog.ErrNoTopic) || eventlog.Denied(err) {
 		at.Inexact = at.Inexact || eventlog.Denied(err) // a hidden topic can still have its records
 		return nil
@@ -282,14 +284,14 @@ func (s *positionSurvey) place(ctx context.Context, r *runAt, topic string, at *
 		at.Inexact = true
 		return err
 	}
-	there, err := s.ranges.of(ctx, s.rn, topic)
+	there, err := s.ranges.Of(ctx, s.rn.Log, topic)
 	if err != nil {
 		return err
 	}
 	starts, needed := s.writtenStarts(r, topic, at)
 	var offsets []int64
 	if needed != windows.MaxTick {
-		if offsets, err = s.rn.offsetsFor(ctx, &r.def, r.topics.plans[0], topic, needed, there); err != nil {
+		if offsets, err = s.rn.catalog.OffsetsFor(ctx, &r.def, r.topics.Plan, topic, needed, there); err != nil {
 			return err
 		}
 	}
@@ -314,7 +316,7 @@ func (s *positionSurvey) place(ctx context.Context, r *runAt, topic string, at *
 				start.Offset = min(start.Offset, entry.Rewind)
 			}
 			// Rewind points do not cover the state behind the shuffle topic.
-			shuffled := r.entries[r.topics.shuffle.Name] != nil && at.Lookback > 0 && at.keepsState(topic)
+			shuffled := r.entries[r.topics.Shuffle.Name] != nil && at.Lookback > 0 && at.keepsState(topic)
 			if oldest > origin && (start.Offset < oldest || (start.Offset == oldest && shuffled)) {
 				at.lose(deletedInput, topic)
 			}
@@ -337,7 +339,7 @@ func (s *positionSurvey) place(ctx context.Context, r *runAt, topic string, at *
 // the rows that are not written yet. That time is MaxTick if no record has to be read again.
 func (s *positionSurvey) writtenStarts(r *runAt, topic string, at *BackupPosition) (starts []settings.RunStart, needed windows.Tick) {
 	starts, needed = make([]settings.RunStart, len(r.entries[topic])), windows.MaxTick
-	for i, q := range r.topics.plans[0] {
+	for i, q := range r.topics.Plan {
 		writer, times := s.written(r, i)
 		for p := range starts {
 			written := at.Course.Current.Written[i]
@@ -346,7 +348,7 @@ func (s *positionSurvey) writtenStarts(r *runAt, topic string, at *BackupPositio
 			}
 			starts[p].Written = append(starts[p].Written, written)
 			if q.KeepsState() && slices.Contains(at.Queries[i].Sources, topic) {
-				needed = min(needed, oldestNeeded([]*sql.Query{q}, written))
+				needed = min(needed, reach.OldestNeeded([]*sql.Query{q}, written))
 			}
 		}
 	}

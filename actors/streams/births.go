@@ -9,24 +9,19 @@ import (
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
-// birthsTopic returns the topic of Sparkplug births, which the first pipeline with that format creates.
-func (rn *Runner) birthsTopic() eventlog.TopicSpec {
-	return eventlog.SparkplugBirthsTopic(rn.Hub, rn.Group.Partitions)
-}
-
 // birthStore returns where the core of a source's partition keeps its births.
 func (rn *Runner) birthStore(source string, p int32) pipelines.BirthStore {
-	s := pipelines.BirthStore{Topic: rn.birthsTopic().Name, Partition: rn.bookOf(source, p), Prefix: fmt.Sprintf("%s %d ", source, p)}
+	s := pipelines.BirthStore{Topic: rn.catalog.BirthsTopic().Name, Partition: rn.bookOf(source, p), Prefix: fmt.Sprintf("%s %d ", source, p)}
 	s.Load = func() (map[string][]byte, error) {
 		values, prefix := map[string][]byte{}, []byte(s.Prefix)
-		offsets, err := rn.log.PartitionOffsets(rn.ctx, s.Topic, s.Partition)
+		offsets, err := rn.Log.PartitionOffsets(rn.ctx, s.Topic, s.Partition)
 		if errors.Is(err, eventlog.ErrNoTopic) {
 			return values, nil
 		} else if err != nil {
 			return nil, err
 		}
 		// Up to High, because an open transaction of another core can precede a commit of this core.
-		err = rn.log.ReadRange(rn.ctx, s.Topic, s.Partition, offsets.Start, offsets.High, func(r *eventlog.Record) error {
+		err = rn.Log.ReadRange(rn.ctx, s.Topic, s.Partition, offsets.Start, offsets.High, func(r *eventlog.Record) error {
 			if r.Value == nil {
 				delete(values, string(r.Key))
 			} else if bytes.HasPrefix(r.Key, prefix) {

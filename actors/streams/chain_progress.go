@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/actors/streams/reach"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/recovery"
@@ -123,7 +124,7 @@ func (rn *Runner) promise(ctx context.Context, c *chains, f *chainFeed) (err err
 		if err != nil || w == windows.Unset || next.source == nil {
 			return err
 		}
-		next.Watermark, next.Settled = min(next.Watermark, w), min(next.Settled, w, lastRowTime(o.topics.plans[0], w-1)+1)
+		next.Watermark, next.Settled = min(next.Watermark, w), min(next.Settled, w, reach.LastRowTime(o.topics.Plan, w-1)+1)
 	}
 	list := *f.promises.Load()
 	if n := len(list); n > 0 && list[n-1].WriterProgress == next.WriterProgress && list[n-1].source == next.source {
@@ -135,7 +136,7 @@ func (rn *Runner) promise(ctx context.Context, c *chains, f *chainFeed) (err err
 		}
 	}
 	f.loss.Store(rn.furthestLoss(writers))
-	if next.ends, err = rn.log.Offsets(ctx, f.topic); err == nil {
+	if next.ends, err = rn.Log.Offsets(ctx, f.topic); err == nil {
 		f.promises.Store(new(slices.Concat(list[max(0, len(list)-maxPromises+1):], []promise{next})))
 	}
 	return err
@@ -145,7 +146,7 @@ func (rn *Runner) promise(ctx context.Context, c *chains, f *chainFeed) (err err
 // the checkpoints that committedWatermark has read.
 func (rn *Runner) furthestLoss(writers []*output) (loss *pipelines.Loss) {
 	for _, o := range writers {
-		sources := []*source{rn.inputOf(o.query.First()), rn.sourceOf(o.topics.shuffle.Name)}
+		sources := []*source{rn.inputOf(o.query.First()), rn.sourceOf(o.topics.Shuffle.Name)}
 		for _, h := range hostsOf(slices.DeleteFunc(sources, func(s *source) bool { return s == nil })) {
 			cp := h.Committed()
 			for i := 0; cp != nil && i < len(cp.Pipelines); i++ {
@@ -169,7 +170,7 @@ func (rn *Runner) sourceOf(topic string) *source {
 // inputOf returns the running source of a leaf, or nil.
 func (rn *Runner) inputOf(leaf *sql.Query) *source {
 	if leaf.FromDevices {
-		return rn.sourceOf(rn.topics.DeviceLog)
+		return rn.sourceOf(rn.Topics.DeviceLog)
 	}
 	return rn.sourceOf(leaf.Source)
 }
@@ -181,12 +182,13 @@ func (rn *Runner) committedWatermark(ctx context.Context, c *chains, o *output) 
 	if s == nil {
 		return windows.Unset, nil
 	}
-	if o.topics.several == nil && (o.query.Shuffles() || s.partitions > 1 && !slices.Contains(o.run.Single, s.topic)) {
-		plan = 1
+	queries := o.topics.Plan
+	if o.topics.Unmergeable == nil && (o.query.Shuffles() || s.partitions > 1 && !slices.Contains(o.run.Single, s.topic)) {
+		plan, queries = 1, o.topics.MergingPlan
 	}
-	queries, width := o.topics.plans[plan], s.partitions
+	width := s.partitions
 	if queries[o.index].Shuffles() {
-		if s, width = rn.sourceOf(o.topics.shuffle.Name), o.def.ShuffleWidth(rn.Group.Partitions); s == nil {
+		if s, width = rn.sourceOf(o.topics.Shuffle.Name), o.def.ShuffleWidth(rn.Group.Partitions); s == nil {
 			return windows.Unset, nil
 		}
 	}
@@ -243,7 +245,7 @@ func (rn *Runner) awaitedBy(ctx context.Context, c *chains, o *output) (list []w
 	if mark != windows.Unset {
 		next = max(next, min(rn.idleUntil(o.def.Name), last+1))
 	}
-	if w := rowWindow(o.query); w != nil && mark != windows.Unset {
+	if w := reach.RowWindow(o.query); w != nil && mark != windows.Unset {
 		if next = w.FirstEnd(next); w.StartInclusive {
 			next--
 		}
@@ -252,14 +254,6 @@ func (rn *Runner) awaitedBy(ctx context.Context, c *chains, o *output) (list []w
 		list = append(list, next+1)
 	}
 	return append(list, last+o.query.Lookback()+windows.Second), err
-}
-
-// rowWindow returns the window at whose ends all rows of a query are due, or nil.
-func rowWindow(q *sql.Query) *windows.Window {
-	for q.Window == nil && len(q.Reads()) == 1 && (q.Operator == nil || q.Operator.Delay() == 0) {
-		q = q.Reads()[0].Query
-	}
-	return q.FixedWindow()
 }
 
 // newestInput returns the newest time that the pipeline of an output has read from the output's sources.
@@ -274,11 +268,11 @@ func (rn *Runner) newestInput(ctx context.Context, o *output) (windows.Tick, err
 			return newest, err
 		}
 		for _, h := range s.hosts() {
-			core := committedCore{Checkpoint: h.Committed()}
+			core := CommittedCore{Checkpoint: h.Committed()}
 			if core.Checkpoint == nil {
 				continue
 			}
-			for _, at := range core.entries(o.def.Name) {
+			for _, at := range core.Entries(o.def.Name) {
 				newest = max(newest, windows.Tick(at.MaxTs))
 				if len(leaf.Over) > 0 && at.Guard != eventlogGuard(windows.ChainGuard()) { // checkpoints lack the times of keys
 					newest = max(newest, windows.Tick(at.Arrival))

@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -44,15 +45,15 @@ func (rn *Runner) addRoutes(c *chains, all []*output) {
 // the device log, and from there into the input of the next module. It carries one value at a time.
 type relay struct {
 	progress  pipelines.WriterProgress
-	outputs   logRanges // their ends after progress was read; nil: the relay is free
-	deviceLog logRanges // its end after those rows were published
+	outputs   catalog.LogRanges // their ends after progress was read; nil: the relay is free
+	deviceLog catalog.LogRanges // its end after those rows were published
 }
 
 // pass takes a progress if the relay is free. If the rows of the progress that it carries have all been
 // routed, it stores that progress in p and reports true.
 func (r *relay) pass(ctx context.Context, rn *Runner, writers []*output, p *pipelines.WriterProgress) (bool, error) {
 	if r.outputs == nil {
-		*r = relay{*p, logRanges{}, logRanges{}}
+		*r = relay{*p, catalog.LogRanges{}, catalog.LogRanges{}}
 	}
 	for _, w := range writers {
 		stored, _ := rn.published.Load(w.query.Into)
@@ -66,7 +67,7 @@ func (r *relay) pass(ctx context.Context, rn *Runner, writers []*output, p *pipe
 	if i < 0 {
 		return false, nil
 	}
-	done, err := rn.hasRead(ctx, r.deviceLog, rn.topics.DeviceLog, hosts[i].Committed().Offset)
+	done, err := rn.hasRead(ctx, r.deviceLog, rn.Topics.DeviceLog, hosts[i].Committed().Offset)
 	if done {
 		*p, r.outputs = r.progress, nil
 	}
@@ -74,11 +75,11 @@ func (r *relay) pass(ctx context.Context, rn *Runner, writers []*output, p *pipe
 }
 
 // hasRead reports whether the only partition of a topic has no record between a position and its end in ends.
-func (rn *Runner) hasRead(ctx context.Context, ends logRanges, topic string, position int64) (bool, error) {
-	end, err := ends.of(ctx, rn, topic)
+func (rn *Runner) hasRead(ctx context.Context, ends catalog.LogRanges, topic string, position int64) (bool, error) {
+	end, err := ends.Of(ctx, rn.Log, topic)
 	if err != nil {
 		return false, err
 	}
-	unread, err := rn.log.FirstMatch(ctx, topic, 0, position, end[0].High, func(*eventlog.Record) bool { return true })
+	unread, err := rn.Log.FirstMatch(ctx, topic, 0, position, end[0].High, func(*eventlog.Record) bool { return true })
 	return unread == nil && err == nil, err
 }

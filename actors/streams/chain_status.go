@@ -11,21 +11,22 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/partition/trial"
 	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
 )
 
-// chainWarnings returns the warnings about the sources of a definition that other pipelines write.
-func (rn *Runner) chainWarnings(d *pipelines.Definition, queries []*sql.Query) (list []pipeline.Warning) {
+// ChainWarnings returns the warnings about the sources of a definition that other pipelines write.
+func (rn *Runner) ChainWarnings(d *pipelines.Definition, queries []*sql.Query) (list []pipeline.Warning) {
 	if d.Rules.OrNewest() < windows.Rules5 {
 		return nil
 	}
 	c := rn.chains.Load()
 	for _, l := range c.linksOf(d, queries) {
-		list = withWarning(list, rn.linkWarning(d, l))
+		list = WithWarning(list, rn.linkWarning(d, l))
 		if d.Repair > 0 {
-			list = withWarning(list, c.lostCorrections(l.leaf, map[*output]bool{}))
+			list = WithWarning(list, c.lostCorrections(l.leaf, map[*output]bool{}))
 		}
 	}
 	for _, leaf := range sql.Leaves(queries) {
@@ -33,7 +34,7 @@ func (rn *Runner) chainWarnings(d *pipelines.Definition, queries []*sql.Query) (
 			continue
 		}
 		if writer := cmp.Or(c.former[leaf.Source], rn.Settings.Course(d.Name).DeletedWriters[leaf.Source]); writer != "" {
-			list = withWarning(list, clockDecides(writer, leaf.Source, "that writer was deleted or has another output; apply the writer again, or delete this pipeline"))
+			list = WithWarning(list, clockDecides(writer, leaf.Source, "that writer was deleted or has another output; apply the writer again, or delete this pipeline"))
 		}
 	}
 	return list
@@ -113,7 +114,7 @@ func (rn *Runner) emptyWriterWarnings(ctx context.Context, s *Status, queries []
 			continue
 		}
 		if newest, err := rn.newestInput(ctx, l.writer); err == nil && newest == windows.Unset {
-			list = withWarning(list, fmt.Sprintf("no window can close, because the pipeline %q, which writes topic %s, has not had a record yet; "+
+			list = WithWarning(list, fmt.Sprintf("no window can close, because the pipeline %q, which writes topic %s, has not had a record yet; "+
 				"send a record to its source, or remove that topic from the query", l.writer.def.Name, l.leaf.Source))
 		}
 	}
@@ -148,19 +149,19 @@ func (rn *Runner) hasProducerTime(leaf *sql.Query) bool {
 	return s != nil && !leaf.FromDevices && !s.logTime
 }
 
-// readerWarnings returns the warnings that other pipelines have about the output topics of a writer.
+// ReaderWarnings returns the warnings that other pipelines have about the output topics of a writer.
 // Whoever applies the writer would not see them otherwise.
-func (rn *Runner) readerWarnings(writer *pipelines.Definition, others []pipelines.Definition) (list []pipeline.Warning) {
-	written, _ := rn.topicsOf(writer) // a definition that does not compile has no topics
+func (rn *Runner) ReaderWarnings(writer *pipelines.Definition, others []pipelines.Definition) (list []pipeline.Warning) {
+	written, _ := rn.catalog.Compile(writer) // a definition that does not compile has no topics
 	for i := range others {
 		d := &others[i]
-		t, _ := rn.topicsOf(d)
-		if d.Rules.OrNewest() < windows.Rules5 || !slices.ContainsFunc(t.queries, func(q queryTopics) bool { return written.writes(q.source) }) {
+		t, _ := rn.catalog.Compile(d)
+		if d.Rules.OrNewest() < windows.Rules5 || !slices.ContainsFunc(t.Topics, func(q catalog.QueryTopics) bool { return written.Writes(q.Source) }) {
 			continue
 		}
-		for _, l := range rn.chains.Load().linksOf(d, t.plans[0]) {
-			if text := rn.linkWarning(d, l); text != "" && written.writes(l.leaf.Source) {
-				list = withWarning(list, pipeline.ForReader(d.Name)+text)
+		for _, l := range rn.chains.Load().linksOf(d, t.Plan) {
+			if text := rn.linkWarning(d, l); text != "" && written.Writes(l.leaf.Source) {
+				list = WithWarning(list, pipeline.ForReader(d.Name)+text)
 			}
 		}
 	}
@@ -181,17 +182,17 @@ func clockDecides(writer, topic, cause string) string {
 	return fmt.Sprintf("rows of topic %s may be late or counted in the wrong window, because the clock decides instead of the progress of the pipeline %q: %s", topic, writer, cause)
 }
 
-// withWarning returns the warnings with a text, unless the text is empty or among them.
-func withWarning(list []pipeline.Warning, text string) []pipeline.Warning {
+// WithWarning returns the warnings with a text, unless the text is empty or among them.
+func WithWarning(list []pipeline.Warning, text string) []pipeline.Warning {
 	if w := (pipeline.Warning{Kind: pipeline.SourceWarning, Message: text}); text != "" && !slices.Contains(list, w) {
 		return append(list, w)
 	}
 	return list
 }
 
-// noteDeletedWriter returns the settings by which the readers of a pipeline remember its deletion.
+// NoteDeletedWriter returns the settings by which the readers of a pipeline remember its deletion.
 // values are the settings of a transaction.
-func (rn *Runner) noteDeletedWriter(writer string, values map[string][]byte) (entries []settings.Entry, err error) {
+func (rn *Runner) NoteDeletedWriter(writer string, values map[string][]byte) (entries []settings.Entry, err error) {
 	byReader := map[string]map[string]string{}
 	for _, o := range rn.chains.Load().readers {
 		for _, f := range o.feeds {
@@ -221,8 +222,8 @@ func (rn *Runner) noteDeletedWriter(writer string, values map[string][]byte) (en
 	return entries, nil
 }
 
-// explainChains adds to the explanation of an open window which writers a query waits for.
-func (rn *Runner) explainChains(ctx context.Context, w *pipelines.Why, s *Status, root *sql.Query) {
+// ExplainChains adds to the explanation of an open window which writers a query waits for.
+func (rn *Runner) ExplainChains(ctx context.Context, w *pipelines.Why, s *Status, root *sql.Query) {
 	if w.Closed || s.Definition.Rules.OrNewest() < windows.Rules5 {
 		return
 	}
@@ -230,7 +231,7 @@ func (rn *Runner) explainChains(ctx context.Context, w *pipelines.Why, s *Status
 		if slices.Contains(pipeline.Texts(s.Warnings), rn.foreignWarning(&s.Definition, root.Parts(), l.leaf.Source)) {
 			continue
 		}
-		name, writer := l.writer.def.Name, rn.pipelineStatus(ctx, l.writer.def, reports{})
+		name, writer := l.writer.def.Name, rn.PipelineStatus(ctx, l.writer.def, Reports{})
 		if writer.Cause != "" {
 			writer.State += " (" + writer.Cause + ")"
 		}
@@ -242,12 +243,12 @@ func (rn *Runner) explainChains(ctx context.Context, w *pipelines.Why, s *Status
 	}
 }
 
-// chainsOfTrial returns the inputs of a dry run that follow a writer. It must be called before their
+// ChainsOfTrial returns the inputs of a dry run that follow a writer. It must be called before their
 // records are read. No reader may be running, so the writer's idle clocks count instead of its checkpoints.
-func (rn *Runner) chainsOfTrial(ctx context.Context, d *pipelines.Definition, queries []*sql.Query) (list []trial.Chain) {
-	seen := reports{}
+func (rn *Runner) ChainsOfTrial(ctx context.Context, d *pipelines.Definition, queries []*sql.Query) (list []trial.Chain) {
+	seen := Reports{}
 	for _, l := range rn.chains.Load().followedBy(d, queries) {
-		writer, until := rn.pipelineStatus(ctx, l.writer.def, seen), windows.MaxTick
+		writer, until := rn.PipelineStatus(ctx, l.writer.def, seen), windows.MaxTick
 		for i := range writer.Partitions {
 			p := &writer.Partitions[i]
 			if idle := writer.State == "running" && p.Lag == 0 && p.Figures.OpenWindows == 0; !idle || !p.Merges && p.Figures.In > 0 {
@@ -257,4 +258,23 @@ func (rn *Runner) chainsOfTrial(ctx context.Context, d *pipelines.Definition, qu
 		list = append(list, trial.Chain{Source: l.leaf.Source, Column: l.leaf.TimeColumn, Until: until})
 	}
 	return list
+}
+
+// FollowsWriter reports whether any of the queries can follow the pipeline that writes its source.
+func (rn *Runner) FollowsWriter(d *pipelines.Definition, queries []*sql.Query) bool {
+	return len(rn.chains.Load().followedBy(d, queries)) > 0
+}
+
+// WriterOf reports whether a pipeline writes the source of a leaf, and whether such a pipeline writes
+// windows again that an earlier run has written.
+func (rn *Runner) WriterOf(leaf *sql.Query) (exists, rewrites bool) {
+	writers := rn.chains.Load().writersOf(leaf)
+	return len(writers) > 0, slices.ContainsFunc(writers, rn.rewrites)
+}
+
+// rewrites reports whether an output writes windows that an earlier run of its pipeline has written.
+func (rn *Runner) rewrites(o *output) bool {
+	stamps := settings.ParseStamps(rn.Settings.Get(settings.PipelineStamps + o.def.Name))
+	run := stamps.Of(o.run.Number)
+	return o.index < len(run) && !run[o.index].Rewrites.IsEmpty()
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
@@ -36,11 +37,11 @@ type chains struct {
 type output struct {
 	def    pipelines.Definition
 	run    settings.Run
-	topics pipelineTopics
+	topics catalog.Compiled
 	index  int // among the queries of def
 	query  *sql.Query
 	feeds  []*chainFeed // that the query follows
-	ids    [2]string    // cached by FollowChains, for each of topics.plans
+	ids    [2]string    // cached by FollowChains, for the plain plan and the merging plan
 }
 
 type outputName struct{ pipeline, into string }
@@ -101,8 +102,8 @@ func (rn *Runner) findChains(runs settings.Runs) {
 // outputsOf returns the queries of all runs that can write rows.
 func (rn *Runner) outputsOf(runs settings.Runs) (all []*output) {
 	for _, d := range runs.Definitions {
-		t, err := rn.topicsOf(&d)
-		if err != nil || t.refused != nil {
+		t, err := rn.catalog.Compile(&d)
+		if err != nil || t.Refused != nil {
 			continue
 		}
 		var run settings.Run
@@ -112,7 +113,7 @@ func (rn *Runner) outputsOf(runs settings.Runs) (all []*output) {
 				run = course.Previous[i]
 			}
 		}
-		for i, q := range t.plans[0] {
+		for i, q := range t.Plan {
 			all = append(all, &output{def: d, run: run, topics: t, index: i, query: q})
 		}
 	}

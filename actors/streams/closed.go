@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/windows"
@@ -38,7 +39,7 @@ func (rn *Runner) Closed(ctx context.Context, name string) (Closure, error) {
 	version := max(rn.Settings.Written(settings.Pipeline+name), rn.Settings.Written(settings.PipelineCourse+name))
 	c := rn.chains.Load()
 	if !rn.Settings.Has(settings.Pipeline + name) {
-		return Closure{}, fmt.Errorf("%w: %q", ErrNoPipeline, name)
+		return Closure{}, fmt.Errorf("%w: %q", catalog.ErrNoPipeline, name)
 	}
 	outputs := c.outputs[name]
 	if err := rn.obstacleToClosing(name, len(outputs) > 0 && c.version >= version); err != nil {
@@ -75,7 +76,7 @@ func (rn *Runner) Closed(ctx context.Context, name string) (Closure, error) {
 // followedSources returns Closure.Followed for the run of an output.
 func (c *chains) followedSources(o *output) (topics []string) {
 	var others []string
-	for _, q := range o.topics.plans[0] {
+	for _, q := range o.topics.Plan {
 		for _, leaf := range q.Leaves() {
 			if c.chained[chainedInput{pipelines.RunOf(&o.def), leaf.Source, leaf.TimeColumn, q.Into}] {
 				topics = append(topics, leaf.Source)
@@ -100,8 +101,8 @@ func (rn *Runner) obstacleToClosing(name string, known bool) error {
 		return fmt.Errorf("the pipeline is starting, or switching to a changed query%.0w", device.ErrUnavailable)
 	}
 	for _, h := range hostsOf(append(rn.inputs(), rn.shuffleSources()...)) {
-		core := committedCore{Checkpoint: h.Committed()}
-		if core.Checkpoint != nil && slices.ContainsFunc(core.entries(name), func(at *recovery.PipelineClock) bool { return at.Suspended }) {
+		core := CommittedCore{Checkpoint: h.Committed()}
+		if core.Checkpoint != nil && slices.ContainsFunc(core.Entries(name), func(at *recovery.PipelineClock) bool { return at.Suspended }) {
 			return fmt.Errorf(`the pipeline is suspended; "gemello pipeline list" shows the cause%.0w`, device.ErrUnavailable)
 		}
 	}

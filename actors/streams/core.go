@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/actors/streams/metrics"
 	"github.com/gemello/gemello/actors/twinfeed"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -141,7 +142,7 @@ func (c *pipelinesCore) Check(cp *recovery.Checkpoint) error {
 	if err := c.weeks.load(cp.Remarks); err != nil {
 		c.runner.Group.Logger.Warn("cannot decode the counts behind the remarks of pipelines, so they start again; results are not affected", "topic", c.source.topic, "partition", c.partition, "err", err)
 	}
-	if err := c.ReachReferences(referencesOf(cp)); err != nil {
+	if err := c.ReachReferences(ReferencesOf(cp)); err != nil {
 		return err
 	}
 	err := c.Core.Check(pipelineClocks(cp)) // it may pass a barrier
@@ -188,7 +189,7 @@ type pipelinesHooks struct {
 	partition, partitions int32
 	looked                time.Time                   // when the metrics were updated
 	logged                map[string]pipelines.Behind // as of the last look: see logSuspensions
-	affected              affectedSeries              // as of the last look
+	affected              metrics.AffectedSeries      // as of the last look
 }
 
 // Metrics of more than fewPipelines are updated each lookEvery.
@@ -203,7 +204,7 @@ func (rn *Runner) pipelinesHost(s *source, p, partitions int32) host.Options {
 		Name: fmt.Sprintf("%s.p.%s.%d", rn.Hub, s.topic, p), Kind: host.KindPipelines,
 		Source: s.topic, Partition: p, Feed: rn.Feed, BoundedInput: s.messages,
 		Hooks: &pipelinesHooks{runner: rn, source: s, partition: p, partitions: partitions},
-		Left:  func() { rn.metrics.leave(p) },
+		Left:  func() { rn.metrics.Leave(p) },
 	}
 }
 
@@ -309,9 +310,11 @@ func (h *pipelinesHooks) Look(c host.Core, caughtUp bool) {
 	f := core.publishReport()
 	core.load.observe(now, f.Pipelines, !caughtUp)
 	core.Meter(windows.TickOf(now))
-	h.runner.metrics.observe(h.source.topic, h.partition, f.Pipelines, core.busy)
-	h.runner.metrics.observeSkipped(h.source.topic, h.partition, core.skipped.byName)
-	h.affected = h.runner.metrics.observeRemarks(h.source.topic, h.partition, f.Remarks, h.affected)
+	h.runner.metrics.Observe(h.source.topic, h.partition, f.Pipelines, core.busy)
+	for name, skipped := range core.skipped.byName {
+		h.runner.metrics.ObserveSkipped(h.source.topic, h.partition, name, skipped.Total)
+	}
+	h.affected = h.runner.metrics.ObserveRemarks(h.source.topic, h.partition, f.Remarks, h.affected)
 	core.busy = 0
 	h.logSuspensions(core)
 }
@@ -336,17 +339,17 @@ func (h *pipelinesHooks) Refused(ctx context.Context, err *eventlog.SinkError) b
 // restorePipelines brings back the pipelines that the checkpoint names; those
 // that were added or changed since come with the switch that follows recovery.
 func (rn *Runner) restorePipelines(ctx context.Context, s *source, p, partitions int32, r host.Restoring) (host.Core, int64, error) {
-	producerTime := s.topic != rn.topics.DeviceLog && !rn.isShuffle(s.topic)
-	engine := &yieldingEngine{FunctionEngine: rn.functions, yield: r.Yield}
+	producerTime := s.topic != rn.Topics.DeviceLog && !rn.catalog.IsShuffle(s.topic)
+	engine := &yieldingEngine{FunctionEngine: rn.Functions, yield: r.Yield}
 	var c *pipelinesCore
 	c = &pipelinesCore{runner: rn, source: s, partition: p, now: rn.Group.Now, Core: pipelines.New(pipelines.Options{
 		Source: s.topic, Partition: p, SinglePartition: partitions == 1,
-		FromDevices: s.topic == rn.topics.DeviceLog, Messages: s.messages, ProducerTime: producerTime, LogTime: s.logTime,
-		Reference: func(key string, id uint64) (*sql.Table, error) { return rn.references.Load(rn.ctx, key, id) },
+		FromDevices: s.topic == rn.Topics.DeviceLog, Messages: s.messages, ProducerTime: producerTime, LogTime: s.logTime,
+		Reference: func(key string, id uint64) (*sql.Table, error) { return rn.Tables.Load(rn.ctx, key, id) },
 		State:     r.Store, Scratch: &lazyScratch{store: r.Store}, Budget: rn.budget,
-		Partitions: partitions, Shuffles: rn.topics.Shuffles[:], ShufflePartitions: rn.Group.Partitions, Merges: rn.isShuffle(s.topic),
-		DeadLetter: rn.topics.DeadLetter, Late: rn.topics.Late, Repairs: eventlog.RepairsTopic(rn.Hub).Name,
-		SplitFrom: splitFrom(r.Checkpoint), Compile: rn.compile,
+		Partitions: partitions, Shuffles: rn.Topics.Shuffles[:], ShufflePartitions: rn.Group.Partitions, Merges: rn.catalog.IsShuffle(s.topic),
+		DeadLetter: rn.Topics.DeadLetter, Late: rn.Topics.Late, Repairs: eventlog.RepairsTopic(rn.Hub).Name,
+		SplitFrom: splitFrom(r.Checkpoint), Compile: rn.catalog.PlanFor,
 		Functions: engine, PieceBytes: pieceBytes, Deleted: s.lacks, Births: rn.birthStore(s.topic, p), Actors: rn.actorOptions(p),
 		Guide: func(run pipelines.Run, first *sql.Query, into string) pipelines.Guidance {
 			return c.guide(run, first, into)
@@ -377,7 +380,7 @@ func (c *pipelinesCore) restore(ctx context.Context, r host.Restoring) (from int
 	rn, plans, cp := c.runner, c.source.planOf(c.partition), r.Checkpoint
 	c.direct(plans)
 	if cp == nil {
-		offsets, err := rn.log.PartitionOffsets(ctx, c.source.topic, c.partition)
+		offsets, err := rn.Log.PartitionOffsets(ctx, c.source.topic, c.partition)
 		if err != nil {
 			return 0, err
 		}
@@ -398,13 +401,13 @@ func (c *pipelinesCore) restore(ctx context.Context, r host.Restoring) (from int
 			return 0, err
 		}
 		if !c.RebuiltSome() {
-			return r.Applied.Offset, c.StartReferences(referencesOf(cp), referencesOf(saved), r.Applied.Offset)
+			return r.Applied.Offset, c.StartReferences(ReferencesOf(cp), ReferencesOf(saved), r.Applied.Offset)
 		}
 	} else if _, err := c.Rebuild(plans.pipelines, cp.SettingsVersion, pipelineClocks(cp), cp.Offset); err != nil {
 		return 0, err
 	}
 	from = c.Position()
-	if err := c.StartReferences(referencesOf(cp), nil, from); err != nil {
+	if err := c.StartReferences(ReferencesOf(cp), nil, from); err != nil {
 		return 0, err
 	}
 	return from, c.StartUnder(barriersOf(cp), from)
@@ -430,15 +433,15 @@ func (rn *Runner) refusedBy(s *source, p int32) map[string]string {
 		return by
 	}
 	for _, d := range plan.pipelines {
-		if cause := plan.stopped[d.Name]; cause != "" && !rn.isShuffle(s.topic) {
+		if cause := plan.stopped[d.Name]; cause != "" && !rn.catalog.IsShuffle(s.topic) {
 			by[d.Name] = cause
 		}
-		t, err := rn.topicsOf(&d)
+		t, err := rn.catalog.Compile(&d)
 		if err != nil {
 			continue
 		}
 		for topic, cause := range refused {
-			if t.writes(topic) {
+			if t.Writes(topic) {
 				by[d.Name] = cause
 			}
 		}

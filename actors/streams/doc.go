@@ -7,7 +7,7 @@
 //
 // A pipeline that starts in the past, resumes or is edited is behind its cores for a while. Its
 // course in the settings says which runs it has and which rows each run writes: see backfill.go and
-// handover.go here, and lanes.go in package pipelines.
+// package handover here, and lanes.go in package pipelines.
 //
 // A pipeline that reads the windows of another pipeline follows that writer's progress: see chains.go.
 //

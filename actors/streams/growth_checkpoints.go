@@ -21,12 +21,12 @@ var errCheckpointHidden = errors.New("an unfinished commit may hide the last che
 func (rn *Runner) finalCheckpoint(ctx context.Context, h *host.Host) (*recovery.Checkpoint, error) {
 	patience, cancel := context.WithTimeout(ctx, checkpointTimeout)
 	defer cancel()
-	there, err := rn.log.PartitionOffsets(ctx, rn.topics.Checkpoints, h.Book())
+	there, err := rn.Log.PartitionOffsets(ctx, rn.Topics.Checkpoints, h.Book())
 	for end := there.High; err == nil && there.Stable < end; {
-		if !pause.For(patience, switchPoll) {
+		if !pause.For(patience, SwitchPoll) {
 			return nil, errCheckpointHidden
 		}
-		there, err = rn.log.PartitionOffsets(ctx, rn.topics.Checkpoints, h.Book())
+		there, err = rn.Log.PartitionOffsets(ctx, rn.Topics.Checkpoints, h.Book())
 	}
 	if err != nil {
 		return nil, err

@@ -51,11 +51,11 @@ func (rn *Runner) heldBackOn(ctx context.Context, shuffle *source, courses map[s
 	for i := range plan.pipelines {
 		shuffled[plan.pipelines[i].Name] = true
 	}
-	cores, err := rn.committedCores(ctx, func(d *pipelines.Definition) bool { return shuffled[d.Name] })
+	cores, err := rn.CommittedCores(ctx, func(d *pipelines.Definition) bool { return shuffled[d.Name] })
 	if err != nil {
 		return plan.stopped // the next Reconcile tries again
 	}
-	seen := reports{}
+	seen := Reports{}
 	return overHeldBack(cores, courses, shuffle.topic, func(name string) (bytes int64) {
 		if !shuffled[name] {
 			return 0
@@ -73,12 +73,12 @@ func (rn *Runner) heldBackOn(ctx context.Context, shuffle *source, courses map[s
 
 // overHeldBack is sendersToStop for given checkpoints. heldBack returns the size of a pipeline's state
 // on the shuffle topic.
-func overHeldBack(cores []committedCore, courses map[string]*settings.Course, shuffle string, heldBack func(name string) int64) map[string]string {
+func overHeldBack(cores []CommittedCore, courses map[string]*settings.Course, shuffle string, heldBack func(name string) int64) map[string]string {
 	causes, stopped := map[string]string{}, map[string]bool{}
 	for _, core := range cores {
 		for i := range core.Pipelines {
 			at := &core.Pipelines[i]
-			if !at.Suspended || core.topic == shuffle {
+			if !at.Suspended || core.Topic == shuffle {
 				continue
 			}
 			name := pipelines.NameOf(at.ID)

@@ -25,10 +25,10 @@ func TestTheOtherSideOfASuspendedJoinStopsAtTheLimit(t *testing.T) {
 		"after resuming":            {left: stopped, right: stopped, bytes: 1 << 30},
 		"the join itself":           {shuffle: cause, bytes: 1 << 30},
 	} {
-		var cores []committedCore
+		var cores []CommittedCore
 		for topic, reason := range map[string]string{"left": c.left, "right": c.right, "shuffle": c.shuffle} {
 			entries := []recovery.PipelineClock{{ID: "other@1"}, {ID: "p@1", Suspended: reason != "", Reason: reason, Lane: recovery.Lane{Halted: reason == cause}}}
-			cores = append(cores, committedCore{topic: topic, Checkpoint: &recovery.Checkpoint{Pipelines: entries}})
+			cores = append(cores, CommittedCore{Topic: topic, Checkpoint: &recovery.Checkpoint{Pipelines: entries}})
 		}
 		courses := map[string]*settings.Course{"p": {Resumes: c.resumes}}
 		if got := overHeldBack(cores, courses, "shuffle", func(string) int64 { return c.bytes }); got["p"] != c.want || got["other"] != "" {

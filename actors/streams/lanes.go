@@ -2,6 +2,7 @@ package streams
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 
@@ -171,4 +172,16 @@ func laneOf(l recovery.Lane) pipelines.Lane {
 	return pipelines.Lane{
 		Used: l.Used, Born: l.Born, Behind: l.Behind, Position: l.Position, Reached: windows.Tick(l.Reached), Held: l.Held, Halted: l.Halted, Resumes: l.Resumes,
 	}
+}
+
+// restoredDuty returns what a run had done on one partition before a restore.
+func restoredDuty(run *settings.Run, topic string, p int32) pipelines.Restored {
+	restored := pipelines.Restored{Written: run.Written, SkipsPartial: run.SkipsPartial}
+	if start, ok := run.Start(topic, p); ok && start.Written != nil {
+		restored.End, restored.Written = start.End, start.Written
+	}
+	if len(run.Partial) > 0 {
+		restored.Partial = maps.Clone(run.Partial)
+	}
+	return restored
 }

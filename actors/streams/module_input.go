@@ -1,6 +1,8 @@
 package streams
 
-import "github.com/gemello/gemello/persistence/recovery"
+import (
+	"github.com/gemello/gemello/persistence/recovery"
+)
 
 // InputUse says how far a pipeline module has come in one of its inputs. All offsets are 0 while the
 // pipeline is starting.
@@ -19,7 +21,7 @@ func (rn *Runner) InputUse(topic string) (use InputUse, read bool) {
 		// After a restart, the settings have the pipeline before its cores exist.
 		defs, _, err := rn.Settings.Pipelines()
 		for i := range defs {
-			read = read || defs[i].Messages && rn.reads(&defs[i], topic)
+			read = read || defs[i].Messages && rn.catalog.Reads(&defs[i], topic)
 		}
 		return use, read || err != nil
 	}

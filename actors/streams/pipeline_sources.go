@@ -8,19 +8,32 @@ import (
 	"github.com/gemello/gemello/internal/pause"
 )
 
-// pipelineSources are the sources of one pipeline on this node.
+// Sources are the sources of one pipeline on this node.
 //
 // Reconcile starts sources one after the other, and stops a source for a moment when its topic has grown.
 // So what holds for all running cores need not hold for the whole pipeline.
-type pipelineSources struct {
+type Sources struct {
 	running  []*source // the shuffle topic comes last
-	merged   bool      // the pipeline reads a shuffle topic
+	Merged   bool      // the pipeline reads a shuffle topic
 	starting bool      // a further source does not run the pipeline yet
 }
 
-// sourcesOf returns the sources of a pipeline, or why its definition is wrong.
-func (rn *Runner) sourcesOf(d *pipelines.Definition) (sources pipelineSources, _ error) {
-	t, err := rn.topicsOf(d)
+// Topics returns the topics of the running sources.
+func (s Sources) Topics() (topics []string) {
+	for _, one := range s.running {
+		topics = append(topics, one.topic)
+	}
+	return topics
+}
+
+// HaveOnePartition reports whether no running source has several partitions.
+func (s Sources) HaveOnePartition() bool {
+	return !slices.ContainsFunc(s.running, func(one *source) bool { return one.partitions > 1 })
+}
+
+// SourcesOf returns the sources of a pipeline, or why its definition is wrong.
+func (rn *Runner) SourcesOf(d *pipelines.Definition) (sources Sources, _ error) {
+	t, err := rn.catalog.Compile(d)
 	if err != nil {
 		return sources, err
 	}
@@ -31,7 +44,7 @@ func (rn *Runner) sourcesOf(d *pipelines.Definition) (sources pipelineSources, _
 	}
 	rn.mu.Lock()
 	defer rn.mu.Unlock()
-	for _, topic := range append(t.sourceTopics(), t.shuffle.Name) {
+	for _, topic := range append(t.SourceTopics(), t.Shuffle.Name) {
 		s := rn.sources[topic]
 		switch {
 		case s != nil && slices.ContainsFunc(s.plan.Load().pipelines, runs):
@@ -41,36 +54,25 @@ func (rn *Runner) sourcesOf(d *pipelines.Definition) (sources pipelineSources, _
 		default:
 			continue
 		}
-		sources.merged = sources.merged || rn.isShuffle(topic)
+		sources.Merged = sources.Merged || rn.catalog.IsShuffle(topic)
 	}
 	return sources, nil
 }
 
-// awaitSources is sourcesOf after a bounded wait for the sources that are starting.
-func (rn *Runner) awaitSources(ctx context.Context, d *pipelines.Definition) pipelineSources {
-	ctx, cancel := context.WithTimeout(ctx, switchTimeout)
+// AwaitSources is sourcesOf after a bounded wait for the sources that are starting.
+func (rn *Runner) AwaitSources(ctx context.Context, d *pipelines.Definition) Sources {
+	ctx, cancel := context.WithTimeout(ctx, SwitchTimeout)
 	defer cancel()
 	for {
-		sources, _ := rn.sourcesOf(d) // a definition that does not compile has no sources
-		if !sources.starting || rn.isWaiting(d.Name) || !pause.For(ctx, switchPoll) {
+		sources, _ := rn.SourcesOf(d) // a definition that does not compile has no sources
+		if !sources.starting || rn.IsWaiting(d.Name) || !pause.For(ctx, SwitchPoll) {
 			return sources
 		}
 	}
 }
 
-// coversInputs reports whether there are cores of each topic that a definition reads.
-func (rn *Runner) coversInputs(cores []committedCore, d *pipelines.Definition) bool {
-	t, _ := rn.topicsOf(d) // a definition that does not compile reads nothing
-	for _, topic := range t.sourceTopics() {
-		if !slices.ContainsFunc(cores, func(c committedCore) bool { return c.topic == topic }) {
-			return false
-		}
-	}
-	return len(cores) > 0
-}
-
-// isWaiting reports whether the last Reconcile has found that a pipeline cannot run.
-func (rn *Runner) isWaiting(name string) bool {
+// IsWaiting reports whether the last Reconcile has found that a pipeline cannot run.
+func (rn *Runner) IsWaiting(name string) bool {
 	rn.mu.Lock()
 	defer rn.mu.Unlock()
 	return rn.setupErrors[name] != ""

@@ -60,7 +60,7 @@ func (c *pipelinesCore) peers(wall windows.Tick) pipelines.Peers {
 func (rn *Runner) inputs() []*source {
 	rn.mu.Lock()
 	defer rn.mu.Unlock()
-	return slices.DeleteFunc(slices.Collect(maps.Values(rn.sources)), func(s *source) bool { return rn.isShuffle(s.topic) })
+	return slices.DeleteFunc(slices.Collect(maps.Values(rn.sources)), func(s *source) bool { return rn.catalog.IsShuffle(s.topic) })
 }
 
 // readProgress reads the checkpoints that this node has missed because they were written before

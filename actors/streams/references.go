@@ -2,7 +2,6 @@ package streams
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -11,137 +10,17 @@ import (
 
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/partition/pipelines"
-	"github.com/gemello/gemello/actors/references"
-	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/device/resource"
-	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
 )
 
-// ConfigurationActor is the actor of the changes that a node makes from its configuration.
-const ConfigurationActor = "configuration"
-
-// withoutRows returns a definition as the settings have it, without the rows of its references.
-func withoutRows(d pipelines.Definition) pipelines.Definition {
-	d.References = d.References.Declared()
-	return d
-}
-
-// storedVersion returns the newest version of a reference, or nil if the hub has no data from the
-// file or topic that the reference names.
-func (rn *Runner) storedVersion(d *pipelines.Definition, r pipeline.Reference) *references.Version {
-	if v := rn.references.Newest(pipeline.ReferenceKey(d.Name, r.Name)); v != nil && v.Topic == r.Topic && v.Registry == d.RegistryOf(r) {
-		return v
-	}
-	return nil
-}
-
-// checkReferences refuses a reference that has neither rows nor a topic, unless its data is stored.
-func (rn *Runner) checkReferences(d *pipelines.Definition) error {
-	for _, r := range d.References.List() {
-		if !r.Loaded && r.Topic == "" && rn.storedVersion(d, r) == nil {
-			return fmt.Errorf("pipeline %q: the hub has no data for the reference %s; send its rows with the pipeline, or name a topic: %w", d.Name, r.Name, pipelines.ErrDefinition)
-		}
-	}
-	return nil
-}
-
-// refuseReferenceTopics returns why a pipeline must not read the topic of a reference, or nil.
-func (rn *Runner) refuseReferenceTopics(d *pipelines.Definition) error {
-	for _, r := range d.References.List() {
-		if r.Topic == "" {
-			continue
-		}
-		cause, _ := rn.unreadable(r.Topic, false)
-		if r.Topic == rn.topics.DeviceLog {
-			cause = "is the device log, which is a stream"
-		}
-		if cause != "" {
-			return fmt.Errorf("pipeline %q: the topic %.80q of the reference %s %s; name a compacted topic with a JSON object for each key: %w", d.Name, r.Topic, r.Name, cause, pipelines.ErrDefinition)
-		}
-	}
-	return nil
-}
-
-// takeUploads removes the rows from definitions, and returns the data to store. A topic is read now, so that a new
-// pipeline does not start with a cold table.
-func (rn *Runner) takeUploads(ctx context.Context, a device.Audit, defs []pipelines.Definition) ([]references.Upload, error) {
-	var uploads []references.Upload
-	for i := range defs {
-		d := &defs[i]
-		if err := rn.checkReferences(d); err != nil {
-			return nil, err
-		}
-		for _, r := range d.References.List() {
-			if d.RegistryOf(r) != "" && resource.RequestOf(ctx).DryRun {
-				continue // reading the topic would store its schemas
-			}
-			if r.Topic != "" && rn.storedVersion(d, r) == nil {
-				var err error
-				if r.Rows, err = rn.readReferenceTopic(ctx, d, r); err != nil && !errors.Is(err, eventlog.ErrNoTopic) && !errors.Is(err, references.ErrSchema) {
-					return nil, err
-				}
-				r.Loaded = err == nil // the pipeline waits for a topic that is missing, or for a registry that is down
-			}
-			if r.Loaded {
-				uploads = append(uploads, references.Upload{
-					Key: pipeline.ReferenceKey(d.Name, r.Name), File: r.File, Topic: r.Topic, Registry: d.RegistryOf(r), Rows: r.Rows,
-					Configured:   a.Actor == ConfigurationActor && r.Topic == "",
-					FormerDigest: r.FormerDigest, KeepsFormer: d.Rules.OrNewest() < windows.Rules4,
-				})
-			}
-		}
-		for _, w := range d.References.Warnings() {
-			rn.Group.Logger.Warn("a file of reference data may not be read as you intended", "pipeline", d.Name, "warning", w)
-		}
-		*d = withoutRows(*d)
-	}
-	return uploads, nil
-}
-
-func (rn *Runner) readReferenceTopic(ctx context.Context, d *pipelines.Definition, r pipeline.Reference) (pipeline.Rows, error) {
-	if err := rn.refuseReferenceTopics(d); err != nil {
-		return "", err
-	}
-	rows, err := rn.references.ReadTopic(ctx, r.Topic, d.RegistryOf(r), d.Rules)
-	switch {
-	case errors.Is(err, pipeline.ErrReferenceSize), errors.Is(err, eventlog.ErrNoTopic), errors.Is(err, references.ErrSchema):
-		return "", fmt.Errorf("pipeline %q: the reference %s: %w: %w", d.Name, r.Name, err, pipelines.ErrDefinition)
-	case err != nil:
-		return "", fmt.Errorf("pipeline %q: the reference %s: %w", d.Name, r.Name, err)
-	}
-	return rows, nil
-}
-
-// withRows returns a definition for a trial, with the rows of all of its references. Those that
-// the definition lacks are read from their topics, or are those of the stored pipeline of that name.
-func (rn *Runner) withRows(ctx context.Context, d pipelines.Definition) (_ pipelines.Definition, err error) {
-	if err := rn.checkReferences(&d); err != nil {
-		return d, err
-	}
-	list := d.References.List()
-	for i, r := range list {
-		if list[i].Loaded = true; r.Topic != "" {
-			list[i].File, list[i].Topic, list[i].Registry = "", "", ""
-			list[i].Rows, err = rn.readReferenceTopic(ctx, &d, r)
-		} else if v := rn.storedVersion(&d, r); !r.Loaded && v != nil {
-			list[i].Rows, err = rn.references.Rows(v)
-		}
-		if err != nil {
-			return d, err
-		}
-	}
-	d.References = pipeline.ReferencesOf(list...)
-	return d, nil
-}
-
 // awaitReferences keeps the pipelines from starting whose reference data is not there yet.
-func (rn *Runner) awaitReferences(defs []pipelines.Definition, list []prepared) {
+func (rn *Runner) awaitReferences(defs []pipelines.Definition, list []catalog.Prepared) {
 	for i := range defs {
 		for _, r := range defs[i].References.List() {
-			if list[i].err != nil || rn.storedVersion(&defs[i], r) != nil {
+			if list[i].Err != nil || rn.catalog.StoredVersion(&defs[i], r) != nil {
 				continue
 			}
 			if rn.Settings.Course(defs[i].Name).Current.Number != defs[i].Run {
@@ -151,10 +30,10 @@ func (rn *Runner) awaitReferences(defs []pipelines.Definition, list []prepared) 
 			if r.Topic != "" {
 				cause = "the pipeline starts automatically when the topic " + r.Topic + " has been read"
 			}
-			if problem := rn.references.Problem(pipeline.ReferenceKey(defs[i].Name, r.Name)); problem != "" {
+			if problem := rn.Tables.Problem(pipeline.ReferenceKey(defs[i].Name, r.Name)); problem != "" {
 				cause = problem + "; " + cause
 			}
-			list[i].err = fmt.Errorf("the pipeline's reference table %s has no data yet: %s", r.Name, cause)
+			list[i].Err = fmt.Errorf("the pipeline's reference table %s has no data yet: %s", r.Name, cause)
 		}
 	}
 }
@@ -164,7 +43,7 @@ func (rn *Runner) newestReferences(defs []pipelines.Definition) (newest map[stri
 	for i := range defs {
 		for _, name := range defs[i].References.Names() {
 			key := pipeline.ReferenceKey(defs[i].Name, name)
-			if v := rn.references.Newest(key); v != nil {
+			if v := rn.Tables.Newest(key); v != nil {
 				if newest == nil {
 					newest = map[string]uint64{}
 				}
@@ -189,8 +68,8 @@ func (c *pipelinesCore) checkpointReferences(cp *recovery.Checkpoint) {
 	slices.SortFunc(cp.References, func(a, b recovery.ReferenceVersions) int { return strings.Compare(a.Key, b.Key) })
 }
 
-// referencesOf returns the versions that a checkpoint lists. The result is never nil.
-func referencesOf(cp *recovery.Checkpoint) pipelines.ReferenceHistory {
+// ReferencesOf returns the versions that a checkpoint lists. The result is never nil.
+func ReferencesOf(cp *recovery.Checkpoint) pipelines.ReferenceHistory {
 	history := pipelines.ReferenceHistory{}
 	for _, r := range cp.References {
 		for _, v := range r.Versions {
@@ -202,7 +81,7 @@ func referencesOf(cp *recovery.Checkpoint) pipelines.ReferenceHistory {
 
 // KeepReferences follows the topics of references and deletes old versions, until ctx ends.
 func (rn *Runner) KeepReferences(ctx context.Context) error {
-	return rn.references.Run(ctx, &referenceUsers{Runner: rn})
+	return rn.Tables.Run(ctx, &referenceUsers{Runner: rn})
 }
 
 // referenceUsers is the runner as a [references.Hub].
@@ -246,7 +125,7 @@ func (u *referenceUsers) Needed(ctx context.Context) (map[string]uint64, error) 
 		// The cores of a source that is about to start may need any version.
 		for _, d := range s.plan.Load().pipelines {
 			for _, name := range d.References.Names() {
-				if t, _ := u.topicsOf(&d); slices.ContainsFunc(t.queries, func(q queryTopics) bool { return sources[q.source] == nil }) {
+				if t, _ := u.catalog.Compile(&d); slices.ContainsFunc(t.Topics, func(q catalog.QueryTopics) bool { return sources[q.Source] == nil }) {
 					needed[pipeline.ReferenceKey(d.Name, name)] = 0
 				}
 			}

@@ -1,69 +1,17 @@
 package streams
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/internal/plural"
-	"github.com/gemello/gemello/internal/spelling"
-	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
-	"github.com/gemello/gemello/windows"
 )
-
-// Bounds of the sample that Runner.Remarks reads of a source: the newest sampleRecords
-// records of each of samplePartitions partitions, for no longer than sampleTimeout.
-const (
-	sampleRecords    = 100
-	samplePartitions = 8
-	sampleTimeout    = 500 * time.Millisecond
-)
-
-// Remarks returns warnings about a pipeline that can run but is probably wrong, judged by
-// the newest records of its source. There are none when the source can't be read in time.
-func (rn *Runner) Remarks(ctx context.Context, d pipelines.Definition) []string {
-	ctx, cancel := context.WithTimeout(ctx, sampleTimeout)
-	defer cancel()
-	if ctx.Err() != nil {
-		return nil
-	}
-	d = d.EnsureDefaults()
-	if missing := rn.missingSource(ctx, &d); missing != "" {
-		return []string{missing}
-	}
-	check, err := pipelines.NewStrayCheck(&d, rn.Schemas.Schemas(ctx, d.Registry))
-	if err != nil || check == nil {
-		return nil
-	}
-	topic := check.Source()
-	offsets, err := rn.log.Offsets(ctx, topic)
-	if err != nil || len(offsets) < 2 {
-		return nil
-	}
-	seen := 0
-	for p := range int32(min(len(offsets), samplePartitions)) {
-		r := offsets[p]
-		err := rn.log.ScanRange(ctx, topic, p, max(r.Start, r.Stable-sampleRecords), r.Stable, func(rec *eventlog.Record) error {
-			seen++
-			check.Look(&partition.Record{Offset: rec.Offset, Arrival: windows.TickOf(rec.Timestamp), Key: rec.Key, Value: rec.Value})
-			return nil
-		})
-		if err != nil {
-			break
-		}
-	}
-	if check.Strays() == 0 {
-		return nil
-	}
-	return []string{strayText(fmt.Sprintf("%d of the newest %d records", check.Strays(), seen), topic, d.Key, check.Dedups())}
-}
 
 // SourceWarnings returns the result of Runner.Remarks as warnings.
 func SourceWarnings(remarks []string) (list []pipeline.Warning) {
@@ -73,35 +21,8 @@ func SourceWarnings(remarks []string) (list []pipeline.Warning) {
 	return list
 }
 
-// missingSource returns a warning when the source topic does not exist, with the name that
-// was probably meant, else "".
-func (rn *Runner) missingSource(ctx context.Context, d *pipelines.Definition) string {
-	queries, err := rn.compile(d, true)
-	if err != nil {
-		return ""
-	}
-	for _, q := range sql.Leaves(queries) {
-		if q.FromDevices {
-			continue
-		}
-		if _, err := rn.log.Topic(ctx, q.Source); !errors.Is(err, eventlog.ErrNoTopic) {
-			continue
-		}
-		text := fmt.Sprintf("the topic %s does not exist, so the pipeline waits until the topic is created", q.Source)
-		names, err := rn.log.TopicNames(ctx)
-		if err != nil {
-			return text
-		}
-		if near := spelling.Nearest(q.Source, append(names, "devices")); near != "" {
-			text += "; did you mean " + near + "?"
-		}
-		return text
-	}
-	return ""
-}
-
-// strayText is the warning about records whose key is not that of their group.
-func strayText(records, topic, key string, dedups bool) string {
+// StrayText is the warning about records whose key is not that of their group.
+func StrayText(records, topic, key string, dedups bool) string {
 	effect, routed := "one group can produce several rows per window", ""
 	if dedups {
 		effect = "DEDUPLICATE BY misses copies in other partitions, and " + effect
@@ -150,7 +71,7 @@ func (s *Status) RecordRemarks() (list []string) {
 		list = append(list, s.Upgrade)
 	}
 	if strays > 0 {
-		list = append(list, strayText(plural.Count(strays, "record"), strings.Join(s.Sources, ", "), s.Definition.EnsureDefaults().Key, compared > 0))
+		list = append(list, StrayText(plural.Count(strays, "record"), strings.Join(s.Sources, ", "), s.Definition.EnsureDefaults().Key, compared > 0))
 	}
 	if compared == 0 && uncompared >= minUncompared {
 		list = append(list, fmt.Sprintf("DEDUPLICATE BY has no effect, because all %d records have a NULL among its values; "+
@@ -168,4 +89,46 @@ func (s *Status) RecordRemarks() (list []string) {
 			plural.Count(others, "record")))
 	}
 	return list
+}
+
+// logWarnings logs the warnings about the definition of each pipeline once: when this node first
+// sees the pipeline, at startup or later, and again when its definition changes.
+func (rn *Runner) logWarnings(defs []pipelines.Definition, list []catalog.Prepared) {
+	logged := map[pipelines.Definition]bool{}
+	for i, d := range defs {
+		if len(list[i].Warnings) == 0 {
+			continue
+		}
+		if logged[d] = true; rn.warned[d] {
+			continue
+		}
+		for _, w := range list[i].Warnings {
+			rn.Group.Logger.Warn("a pipeline may not do what you intended", "pipeline", d.Name, "warning", w.String())
+		}
+	}
+	rn.warned = logged
+}
+
+// gapWarnings returns the gaps of a course that the status still reports.
+func gapWarnings(course *settings.Course, now time.Time) (list []pipeline.Warning) {
+	for _, gap := range course.Gaps {
+		if now.Before(gap.Until) {
+			list = append(list, pipeline.Warning{Kind: pipeline.SourceWarning, Message: gap.Text})
+		}
+	}
+	return list
+}
+
+// waitingEditWarnings says when a changed query takes over, while it waits because of expired input.
+func waitingEditWarnings(course *settings.Course, d *pipelines.Definition) []pipeline.Warning {
+	run := &course.Current
+	if run.Expired == "" || len(course.Previous) == 0 || *course.Previous[0].Definition == *d {
+		return nil
+	}
+	remedy := "apply the pipeline with --restart"
+	if d.Messages {
+		remedy = "give the module another name"
+	}
+	return SourceWarnings([]string{fmt.Sprintf("the change takes over at %s, the first window boundary that needs no record that retention has deleted from topic %s; "+
+		"the previous query writes the rows up to that time; to switch now and drop the open windows, %s", *run.After, run.Expired, remedy)})
 }

@@ -12,40 +12,22 @@ import (
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/partition/pipelines"
-	"github.com/gemello/gemello/actors/partition/twinhistory"
-	"github.com/gemello/gemello/actors/references"
-	"github.com/gemello/gemello/actors/schemastore"
 	"github.com/gemello/gemello/actors/settings"
-	"github.com/gemello/gemello/actors/twinfeed"
+	"github.com/gemello/gemello/actors/streams/catalog"
+	"github.com/gemello/gemello/actors/streams/growth"
+	"github.com/gemello/gemello/actors/streams/metrics"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/device/alarm"
-	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/sql/udf"
 	"github.com/gemello/gemello/windows"
 )
 
 // Options configure a Runner. All but Delay and Registerer are required.
 type Options struct {
-	Group    *host.Group
-	Feed     *host.Feed
-	Settings *settings.Settings
-	Hub      string
-	Shuffles []eventlog.TopicSpec // each is made when the first pipeline needs it
-	Twins    *twinfeed.Keeper
-	Schemas  *schemastore.Registries
-	// SchemasReady returns an error while a node of the hub cannot read Avro or use a schema registry.
-	SchemasReady func(what string) error
-	// Enrichments returns those of the built-in endpoint in the node's routing.
-	Enrichments func() []twinhistory.Enrichment
+	Feed *host.Feed
 	// Routing returns the node's routing.
 	Routing func() *devices.RoutingPlan
-	// CurrentTwin reads the twin of a device or module, for dry runs.
-	CurrentTwin func(context.Context, device.Ref) (device.Document, error)
 	// DeletedSince is that of the registry.
 	DeletedSince func(ctx context.Context, id string, at device.LogPosition) (bool, error)
-	// ListeningSince is that of [pipelines.ActorOptions].
-	ListeningSince func(windows.Tick) windows.Tick
 	// StateBudget is how many bytes of window state are held in memory.
 	StateBudget int64
 	// CorrectClock reports whether the log refused a row because the node's clock for
@@ -55,7 +37,6 @@ type Options struct {
 	// to delay nothing else.
 	Delay time.Duration
 
-	Pools      *share.Registry       // may be nil
 	Registerer prometheus.Registerer // nil: metrics are kept but not exposed
 }
 
@@ -64,21 +45,15 @@ type Options struct {
 type Runner struct {
 	// Set by New.
 	Options
-	log        *eventlog.Log
-	topics     eventlog.TopicNames
+	catalog.Env
+	catalog    *catalog.Catalog
+	growth     *growth.Planner
 	budget     *windows.Budget
-	metrics    *metrics
-	functions  *udf.Engine
-	references *references.Store
-	alarmRules *settings.View[[]alarm.Rule]
-	compiled   compiledTopics
-	times      times
+	metrics    *metrics.Metrics
 	demand     demand
 	awaited    awaitedEnds
 	beginnings beginnings
-	seen       settings.SeenTopics
 	ctx        context.Context // ends when hosts must stop
-	sampling   *share.Pool     // the samples of fields that are being taken
 
 	compressors sync.Pool // see remarkWeeks.encode
 
@@ -89,8 +64,6 @@ type Runner struct {
 	chains      atomic.Pointer[chains]
 	chainsFound chan struct{} // wakes FollowChains
 	published   sync.Map      // int64 by topic: see NotePublished
-
-	sourceRetention atomic.Pointer[SourceRetention]
 
 	rules atomic.Uint32 // version of the rules that the settings name
 
@@ -103,14 +76,19 @@ type Runner struct {
 }
 
 // New returns a runner whose cores end with ctx.
-func New(ctx context.Context, o Options) *Runner {
+func New(ctx context.Context, cat *catalog.Catalog, o Options) *Runner {
 	rn := &Runner{
-		Options: o, log: o.Group.Log, topics: o.Group.Topics, budget: windows.NewBudget(o.StateBudget),
-		metrics: newMetrics(o.Registerer, o.Group.Now), ctx: ctx, alarmRules: settings.NewAlarmRules(o.Settings),
-		references: references.New(references.Options{Settings: o.Settings, Log: o.Group.Log, Now: o.Group.Now, Logger: o.Group.Logger, Registerer: o.Registerer, Schemas: o.Schemas.Schemas}),
-		sampling:   o.Pools.New(share.Options{Name: "field-samples", What: "samples of a topic's fields", Size: maxSampling, Reserved: 1}),
-		sources:    map[string]*source{}, setupErrors: map[string]string{}, noticed: map[string]settings.Width{},
-		functions: udf.NewEngine(), chainsFound: make(chan struct{}, 1),
+		Options:     o,
+		Env:         cat.Env,
+		catalog:     cat,
+		growth:      growth.NewPlanner(cat),
+		budget:      windows.NewBudget(o.StateBudget),
+		metrics:     metrics.New(o.Registerer, cat.Group.Now),
+		ctx:         ctx,
+		noticed:     map[string]settings.Width{},
+		chainsFound: make(chan struct{}, 1),
+		sources:     map[string]*source{},
+		setupErrors: map[string]string{},
 	}
 	rn.chains.Store(&chains{replaced: make(chan struct{})})
 	return rn
@@ -121,11 +99,7 @@ func (rn *Runner) Close() {
 	rn.mu.Lock()
 	rn.stopped = true
 	rn.mu.Unlock()
-	rn.functions.Close()
-	rn.Schemas.Close()
 }
-
-var errNoSource = errors.New("no source topic")
 
 // Reconcile starts, changes and stops sources. A pipeline that can't run has its cause in
 // setupErrors and does not affect the others.
@@ -141,40 +115,40 @@ func (rn *Runner) Reconcile(ctx context.Context) error {
 	setupErrors := map[string]string{}
 	wanted := map[string][]pipelines.Definition{}
 	running := rn.running()
-	rn.compiled.retain(defs)
+	rn.catalog.Retain(defs)
 	rn.findChains(runs)
 	there := map[string]bool{}   // topics of results
 	widths := map[string]int32{} // of sources
-	list := rn.prepare(ctx, defs, false)
+	list := rn.catalog.Prepare(ctx, defs, false)
 	rn.keepUnmerged(ctx, runs, list)
 	rn.keepSinglePlans(runs, list)
 	rn.awaitReferences(defs, list)
 	rn.reconcileTwins(ctx, defs, list, version)
 	rn.logWarnings(defs, list)
-	rn.metrics.outdated.Set(float64(rn.countOutdated(defs, list)))
+	rn.metrics.SetOutdated(rn.countOutdated(defs, list))
 	for i, p := range list {
-		d, topics := defs[i], p.sources
-		for _, topic := range p.results {
+		d, topics := defs[i], p.Sources
+		for _, topic := range p.Results {
 			there[topic] = true
 		}
-		if p.err != nil {
+		if p.Err != nil {
 			// Its open windows must not be dropped because the log does not
 			// answer, or because a topic is gone for now.
-			setupErrors[d.Name] = p.err.Error()
+			setupErrors[d.Name] = p.Err.Error()
 			old, ok := running[pipelines.RunOf(&d)]
-			if !ok || p.several != nil && errors.Is(p.err, p.several) { // the source was created again with more partitions
+			if !ok || p.Unmergeable != nil && errors.Is(p.Err, p.Unmergeable) { // the source was created again with more partitions
 				continue
 			}
 			topics, d = old.topics, old.definition
 		}
 		for i, topic := range topics {
 			wanted[topic] = append(wanted[topic], d)
-			if p.err == nil {
-				widths[topic] = p.widths[i]
+			if p.Err == nil {
+				widths[topic] = p.Widths[i]
 			}
 		}
 	}
-	rn.metrics.retain(wanted)
+	rn.metrics.Retain(wanted)
 	rn.mu.Lock()
 	rn.wanted, rn.setupErrors = wanted, setupErrors
 	var gone []*source
@@ -198,7 +172,7 @@ func (rn *Runner) Reconcile(ctx context.Context) error {
 	for _, topic := range rn.startOrder(wanted) {
 		list := wanted[topic]
 		plan := &sourcePlan{
-			version: version, pipelines: list, references: rn.newestReferences(list), enriched: rn.enriches(),
+			version: version, pipelines: list, references: rn.newestReferences(list), enriched: rn.catalog.Enriches(),
 			courses: runs.Courses, parks: rn.Settings.Has(settings.GraphsReady), stopped: stopped,
 		}
 		if err := rn.ensureSource(ctx, topic, plan, there); err != nil {
@@ -212,3 +186,9 @@ func (rn *Runner) Reconcile(ctx context.Context) error {
 	rn.reconciled.Store(version)
 	return nil
 }
+
+// HasReconciled reports whether the sources of this node have been given a version of the settings.
+func (rn *Runner) HasReconciled(version uint64) bool { return rn.reconciled.Load() >= version }
+
+// ForgetMetrics drops the series of a deleted pipeline at once, before the next Reconcile would.
+func (rn *Runner) ForgetMetrics(name string) { rn.metrics.Forget(name) }

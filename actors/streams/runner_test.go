@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/schemastore"
+	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/device"
 )
 
@@ -15,7 +16,7 @@ import (
 // its stores are closed.
 func TestANodeThatStopsBeginsNoCore(t *testing.T) {
 	g := &host.Group{GroupOptions: host.GroupOptions{Logger: slog.New(slog.DiscardHandler), Clock: func() (at, stamp time.Time) { return at, stamp }}}
-	run := New(t.Context(), Options{Group: g, Schemas: schemastore.New(t.Context(), schemastore.Options{})})
+	run := New(t.Context(), catalog.New(catalog.Env{Group: g, Schemas: schemastore.New(t.Context(), schemastore.Options{})}, nil), Options{})
 	run.Close()
 	if err := run.begin(&source{topic: "t"}, []*host.Host{host.New(g, host.Options{})}); !errors.Is(err, device.ErrUnavailable) {
 		t.Errorf("begun after the stop: %v", err)

@@ -1,17 +1,10 @@
 package streams
 
 import (
-	"context"
-	"fmt"
-
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/schemastore"
-	"github.com/gemello/gemello/device/resource"
-	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/payload"
-	"github.com/gemello/gemello/sql/pipeline"
 )
 
 // schemaReaders finds the schemas for a core and its lanes.
@@ -66,31 +59,4 @@ func (s *schemaReaders) problem() string {
 		}
 	}
 	return ""
-}
-
-// refuseRegistry returns why a pipeline must not use a registry for its sources, or nil. All pipelines
-// over one topic wait together for a schema, and a device could name a new schema in each message.
-func (rn *Runner) refuseRegistry(d *pipelines.Definition, queries []*sql.Query) error {
-	for _, leaf := range sql.Leaves(queries) {
-		if d.Registry != "" && (leaf.FromDevices || d.Messages || eventlog.OwnTopic(rn.Hub, leaf.Source)) {
-			return fmt.Errorf("pipeline %q: a query over %s cannot use a schema registry, because one device could then stall all pipelines; "+
-				"use schema or proto for the messages, and name the registry of a reference as NAME:registry=URL%.0w", d.Name, leaf.Source, pipelines.ErrDefinition)
-		}
-	}
-	return nil
-}
-
-// checkRegistries refuses a definition with a registry that no admin has introduced.
-func (rn *Runner) checkRegistries(ctx context.Context, d *pipelines.Definition) error {
-	if d.Format == pipeline.Avro {
-		if err := rn.SchemasReady("the format avro"); err != nil {
-			return err
-		}
-	}
-	return d.ReplaceRegistries(func(url string) (string, error) {
-		if err := rn.SchemasReady("schema registries"); err != nil || resource.RequestOf(ctx).DryRun { // a dry run introduces none
-			return url, err
-		}
-		return rn.Schemas.Stored(ctx, url)
-	})
 }

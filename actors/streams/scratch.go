@@ -1,6 +1,8 @@
 package streams
 
-import "github.com/gemello/gemello/persistence/store"
+import (
+	"github.com/gemello/gemello/persistence/store"
+)
 
 // lazyScratch opens the scratch space of a store at the first write. Most cores never spill, and an open
 // scratch space costs as much memory and as many open files as the store itself. Only the core's goroutine

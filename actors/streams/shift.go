@@ -20,7 +20,7 @@ import (
 
 // findShift returns the shift of a source whose cores have not started.
 func (rn *Runner) findShift(ctx context.Context, s *source) (int32, error) {
-	if s.topic == rn.topics.DeviceLog || rn.isShuffle(s.topic) || rn.Group.Partitions == 1 {
+	if s.topic == rn.Topics.DeviceLog || rn.catalog.IsShuffle(s.topic) || rn.Group.Partitions == 1 {
 		return 0, nil
 	}
 	if !rn.Settings.HasSourceShift(s.topic) {

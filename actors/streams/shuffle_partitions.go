@@ -1,14 +1,10 @@
 package streams
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/partition/pipelines"
-	"github.com/gemello/gemello/actors/settings"
-	"github.com/gemello/gemello/sql/pipeline"
-	"github.com/gemello/gemello/windows"
 )
 
 // Every source partition sends its watermarks to every shuffle partition of a pipeline. If a pipeline
@@ -18,7 +14,7 @@ import (
 // # Invariants
 //
 //   - The number is part of the IDs of a run, so a group never moves within a run. Changing the number is
-//     an edit (see handover.go).
+//     an edit (see package handover).
 //   - A core of the shuffle topic has only the runs that use its partition. Any other run would wait for
 //     watermarks forever. A partition that no run uses has no core.
 //   - A definition without a number uses all partitions, as earlier releases do. No definition gets a
@@ -26,45 +22,6 @@ import (
 //
 // Why not create the topic with fewer partitions: existing hubs have the topic already, and a large
 // join must be able to use every node.
-
-// shufflePartitionsFor returns the number of shuffle partitions that a definition gets if it is applied now.
-func (rn *Runner) shufflePartitionsFor(d, stored *pipelines.Definition) int {
-	ofHub, _ := rn.Settings.Rules() // rulesFor has reported the error
-	switch {
-	case d.ShufflePartitions == pipeline.MaxShufflePartitions && stored.Name != "" && stored.ShufflePartitions == 0:
-		return 0 // both mean all partitions
-	case d.ShufflePartitions != 0:
-		return d.ShufflePartitions
-	case stored.Name != "":
-		return stored.ShufflePartitions
-	case windows.Rules(ofHub) < windows.Rules4, d.Messages: // the partitions of a gateway are few and never change
-		return 0
-	}
-	return pipeline.DefaultShufflePartitions
-}
-
-// checkShufflePartitions refuses the setting while a node may still ignore it.
-func (rn *Runner) checkShufflePartitions(d *pipelines.Definition) error {
-	if d.ShufflePartitions == 0 {
-		return nil
-	}
-	version, err := rn.Settings.Rules()
-	if err != nil || windows.Rules(version) >= windows.Rules4 {
-		return err
-	}
-	return upgradeError(d.Name, "the setting shuffle_partitions")
-}
-
-// checkInheritedShuffle refuses an edit that would move the groups of a suspended run. Each shuffle
-// partition of that run has stopped at a time of its own, so a moved group would lose or repeat rows.
-func (rn *Runner) checkInheritedShuffle(course *settings.Course, d *pipelines.Definition) error {
-	old, n := course.Previous[len(course.Previous)-1].Definition, rn.Group.Partitions
-	if !course.Current.Inherits || old.ShuffleWidth(n) == d.ShuffleWidth(n) {
-		return nil
-	}
-	return fmt.Errorf("pipeline %q: cannot change shuffle_partitions while the pipeline is suspended; resume the pipeline first, or apply it with --restart: %w",
-		d.Name, pipelines.ErrDefinition)
-}
 
 // dividePlan gives the plan of a shuffle topic a plan for each partition that a run uses.
 func (rn *Runner) dividePlan(whole *sourcePlan) {

@@ -4,8 +4,6 @@ import (
 	"maps"
 	"testing"
 
-	"github.com/prometheus/client_golang/prometheus/testutil"
-
 	"github.com/gemello/gemello/persistence/recovery"
 )
 
@@ -29,16 +27,6 @@ func TestSkippedRecordsAreStoredInTheReasonOfACheckpoint(t *testing.T) {
 	var loaded skipTally
 	if loaded.load(cp); !maps.Equal(loaded.byName, tally.byName) || !maps.Equal(loaded.suspended, map[string]bool{"a": true, "b": true}) {
 		t.Errorf("loaded %+v", loaded)
-	}
-}
-
-func TestTheMetricOfSkippedRecordsAddsUpTheSources(t *testing.T) {
-	m := newMetrics(nil, nil)
-	m.observeSkipped("one", 0, map[string]Skipped{"p": {Total: 2}})
-	m.observeSkipped("two", 0, map[string]Skipped{"p": {Total: 3}})
-	m.observeSkipped("one", 0, map[string]Skipped{"p": {Total: 4}})
-	if got := testutil.ToFloat64(m.skipped.WithLabelValues("p", "0")); got != 7 {
-		t.Errorf("%v skipped records, want 7", got)
 	}
 }
 

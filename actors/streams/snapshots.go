@@ -59,7 +59,7 @@ func lossOf(l recovery.Loss) pipelines.Loss {
 func snapshotBytes(sources []*source, name string) (bytes int64) {
 	for _, h := range hostsOf(sources) {
 		if c := h.Committed(); c != nil {
-			for _, at := range (&committedCore{Checkpoint: c}).entries(name) {
+			for _, at := range (&CommittedCore{Checkpoint: c}).Entries(name) {
 				bytes += at.Snapshot.Bytes
 			}
 		}

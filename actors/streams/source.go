@@ -131,7 +131,7 @@ func (rn *Runner) ensureSource(ctx context.Context, topic string, p *sourcePlan,
 	rn.mu.Lock()
 	s := rn.sources[topic]
 	rn.mu.Unlock()
-	if rn.isShuffle(topic) {
+	if rn.catalog.IsShuffle(topic) {
 		rn.dividePlan(p)
 	}
 	if s != nil {
@@ -152,15 +152,15 @@ func (rn *Runner) ensureSource(ctx context.Context, topic string, p *sourcePlan,
 		}
 		return nil
 	}
-	info, err := rn.log.Topic(ctx, topic)
+	info, err := rn.Log.Topic(ctx, topic)
 	if err != nil {
 		return err
 	}
 	s = &source{topic: topic, partitions: info.Partitions, refused: map[refusedTopic]refusal{}}
-	s.messages = !rn.isShuffle(topic) && slices.ContainsFunc(p.pipelines, func(d pipelines.Definition) bool { return d.Messages })
-	if topic != rn.topics.DeviceLog && !rn.isShuffle(topic) {
+	s.messages = !rn.catalog.IsShuffle(topic) && slices.ContainsFunc(p.pipelines, func(d pipelines.Definition) bool { return d.Messages })
+	if topic != rn.Topics.DeviceLog && !rn.catalog.IsShuffle(topic) {
 		// If the log does not tell, each core learns it from its first record.
-		s.logTime, _ = rn.log.StampsRecords(ctx, topic)
+		s.logTime, _ = rn.Log.StampsRecords(ctx, topic)
 	}
 	s.plan.Store(p)
 	if s.shift, err = rn.findShift(ctx, s); err != nil {
@@ -198,8 +198,8 @@ func (rn *Runner) begin(s *source, hosts []*host.Host) error {
 func (rn *Runner) sinkFailed(s *source, p int32, err *eventlog.SinkError) bool {
 	found := false
 	for _, d := range s.plan.Load().pipelines {
-		t, e := rn.topicsOf(&d)
-		if e == nil && t.writes(err.Topic) {
+		t, e := rn.catalog.Compile(&d)
+		if e == nil && t.Writes(err.Topic) {
 			found = true
 		}
 	}
@@ -237,18 +237,18 @@ func (s *source) refusals(p int32) map[string]string {
 func (rn *Runner) retrySinks(s *source, defs []pipelines.Definition, there map[string]bool) {
 	applied := map[string]uint64{} // by topic written to
 	for i := range defs {
-		t, err := rn.topicsOf(&defs[i])
+		t, err := rn.catalog.Compile(&defs[i])
 		if err != nil {
 			continue
 		}
 		written := rn.Settings.Written(settings.Pipeline + defs[i].Name)
-		for _, topic := range t.states {
+		for _, topic := range t.States {
 			applied[topic] = written
 		}
-		for _, q := range t.queries {
-			applied[q.into] = max(applied[q.into], written)
-			if q.twoStages {
-				applied[t.shuffle.Name] = max(applied[t.shuffle.Name], written)
+		for _, q := range t.Topics {
+			applied[q.Into] = max(applied[q.Into], written)
+			if q.TwoStages {
+				applied[t.Shuffle.Name] = max(applied[t.Shuffle.Name], written)
 			}
 		}
 	}
@@ -262,4 +262,16 @@ func (rn *Runner) retrySinks(s *source, defs []pipelines.Definition, there map[s
 			h.Tell()
 		}
 	}
+}
+
+// shuffleSources returns the shuffle topics that pipelines are running on.
+func (rn *Runner) shuffleSources() (list []*source) {
+	rn.mu.Lock()
+	defer rn.mu.Unlock()
+	for _, topic := range rn.Topics.Shuffles {
+		if s := rn.sources[topic]; s != nil {
+			list = append(list, s)
+		}
+	}
+	return list
 }

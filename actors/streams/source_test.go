@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/logtest"
 )
@@ -44,8 +45,9 @@ func openSettings(t *testing.T) *settings.Settings {
 
 // Whichever node applies a pipeline again, each sees it in the settings.
 func TestASuspendedPipelineTriesAgainOnceItIsAppliedAgain(t *testing.T) {
-	rn := New(t.Context(), Options{Group: &host.Group{}, Settings: openSettings(t), Shuffles: []eventlog.TopicSpec{{Name: "shuffle"}}})
-	rn.log = new(eventlog.Log) // it is only asked which topics are closed
+	cat := catalog.New(catalog.Env{Group: &host.Group{}, Settings: openSettings(t), Shuffles: []eventlog.TopicSpec{{Name: "shuffle"}}}, nil)
+	cat.Log = new(eventlog.Log) // it is only asked which topics are closed
+	rn := New(t.Context(), cat, Options{})
 	apply := func(name string) {
 		if err := rn.Settings.Put(t.Context(), settings.Entry{Key: settings.Pipeline + name, Value: []byte(`{}`)}); err != nil {
 			t.Fatal(err)
@@ -59,7 +61,7 @@ func TestASuspendedPipelineTriesAgainOnceItIsAppliedAgain(t *testing.T) {
 	}
 	_, plan.version = rn.Settings.Versioned("")
 	for i := range plan.pipelines {
-		if _, err := rn.topicsOf(&plan.pipelines[i]); err != nil {
+		if _, err := rn.catalog.Compile(&plan.pipelines[i]); err != nil {
 			t.Fatal(err)
 		}
 	}

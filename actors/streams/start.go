@@ -2,7 +2,6 @@ package streams
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -10,8 +9,6 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/internal/fanout"
 	"github.com/gemello/gemello/internal/pause"
-	"github.com/gemello/gemello/internal/plural"
-	"github.com/gemello/gemello/sql"
 )
 
 // Where a new pipeline starts.
@@ -31,49 +28,12 @@ import (
 // Over a topic, a new core begins with the oldest record, and a pipeline that joins a running core
 // begins at the position of that core.
 //
-// A pipeline that starts in the past (backfill.go) or takes over from an old query (handover.go) has its
+// A pipeline that starts in the past (backfill.go) or takes over from an old query (package handover) has its
 // starts in its course.
-
-// Kinds of Start.
-const (
-	StartPresent  = "present"  // with what devices send from now on
-	StartOldest   = "oldest"   // with the oldest record of the topic
-	StartPosition = "position" // where other pipelines have read the topic to
-	StartGoesOn   = "continue" // the pipeline was reading the source already
-	StartPast     = "past"     // where the user has asked
-	StartSwitch   = "switch"   // the changed query takes over from the old one
-	StartUnknown  = "unknown"  // not all cores have confirmed the pipeline yet
-)
-
-// Start says where a pipeline that was just applied begins to read one of its sources.
-type Start struct {
-	Source string // topic
-	Kind   string
-	Text   string // the same for people
-}
-
-// deviceLogEnds returns the end of each partition of the device log.
-func (rn *Runner) deviceLogEnds(ctx context.Context) ([]int64, error) {
-	ranges, err := rn.log.Offsets(ctx, rn.topics.DeviceLog)
-	if err != nil {
-		return nil, fmt.Errorf("cannot find the end offset of the device log topic: %w", err)
-	}
-	ends := make([]int64, len(ranges))
-	for p := range ends {
-		ends[p] = ranges[int32(p)].High
-	}
-	return ends, nil
-}
-
-// reads reports whether a valid definition reads a topic.
-func (rn *Runner) reads(d *pipelines.Definition, topic string) bool {
-	t, err := rn.topicsOf(d)
-	return err == nil && slices.ContainsFunc(t.queries, func(q queryTopics) bool { return q.source == topic })
-}
 
 // startOffset returns the first offset of a source's partition that a new pipeline may read.
 func (rn *Runner) startOffset(s *source, p int32, name string) int64 {
-	if s.topic != rn.topics.DeviceLog {
+	if s.topic != rn.Topics.DeviceLog {
 		return 0
 	}
 	return rn.Settings.PipelineStartOffset(name, p)
@@ -114,25 +74,25 @@ func (rn *Runner) follows(c *pipelinesCore, p int32) uint64 {
 
 // An apply waits for the cores no longer than switchTimeout, and asks them every switchPoll.
 const (
-	switchTimeout = 10 * time.Second
-	switchPoll    = 10 * time.Millisecond
+	SwitchTimeout = 10 * time.Second
+	SwitchPoll    = 10 * time.Millisecond
 )
 
-// awaitSwitch waits until this node has reconciled a version of the settings and all cores of the
+// AwaitSwitch waits until this node has reconciled a version of the settings and all cores of the
 // named pipelines run by it. It returns the topics of which a core has not confirmed that.
-func (rn *Runner) awaitSwitch(ctx context.Context, defs []pipelines.Definition, version uint64) (unconfirmed map[string]bool) {
-	ctx, cancel := context.WithTimeout(ctx, switchTimeout)
+func (rn *Runner) AwaitSwitch(ctx context.Context, defs []pipelines.Definition, version uint64) (unconfirmed map[string]bool) {
+	ctx, cancel := context.WithTimeout(ctx, SwitchTimeout)
 	defer cancel()
-	for rn.reconciled.Load() < version && pause.For(ctx, switchPoll) {
+	for !rn.HasReconciled(version) && pause.For(ctx, SwitchPoll) {
 	}
 	unconfirmed = map[string]bool{}
 	seen := map[*source]bool{}
 	for i := range defs {
-		sources := rn.awaitSources(ctx, &defs[i])
-		if rn.reconciled.Load() < version || sources.starting {
-			t, _ := rn.topicsOf(&defs[i]) // it was compiled before it was applied
-			for _, q := range t.queries {
-				unconfirmed[q.source] = true
+		sources := rn.AwaitSources(ctx, &defs[i])
+		if !rn.HasReconciled(version) || sources.starting {
+			t, _ := rn.catalog.Compile(&defs[i]) // it was compiled before it was applied
+			for _, q := range t.Topics {
+				unconfirmed[q.Source] = true
 			}
 			continue
 		}
@@ -159,70 +119,11 @@ func (rn *Runner) awaitCores(ctx context.Context, s *source, version uint64) boo
 			case *r.Follows >= version:
 				return true, nil
 			}
-			if !pause.For(ctx, switchPoll) {
+			if !pause.For(ctx, SwitchPoll) {
 				return false, ctx.Err()
 			}
 		}
 		return true, nil // the last pipeline has left this shuffle partition
 	})
 	return !slices.Contains(confirmed, false)
-}
-
-// starts says where a pipeline that was just applied begins to read each of its sources. before
-// is the definition that it replaced, with the number of its run, or nil.
-func (rn *Runner) starts(ctx context.Context, s *Status, before *pipelines.Definition, unconfirmed map[string]bool) (list []Start) {
-	course := rn.Settings.Course(s.Definition.Name)
-	t, _ := rn.topicsOf(&s.Definition) // without queries there are no sources
-	for _, topic := range s.Sources {
-		if rn.isShuffle(topic) {
-			continue
-		}
-		name := "topic " + topic
-		if topic == rn.topics.DeviceLog {
-			name = sql.DevicesSource
-		}
-		start := Start{Source: topic}
-		if before == nil || before.Run != course.Current.Number || course.Deciding != 0 {
-			start.Kind, start.Text = courseStart(&course, t.plans[0], name)
-		}
-		switch {
-		case s.State == "waiting":
-			start.Kind, start.Text = StartUnknown, fmt.Sprintf(`does not read %s yet, because the pipeline is waiting; "gemello pipeline list" shows the cause`, name)
-		case start.Kind != "":
-		case before != nil && rn.reads(before, topic):
-			start.Kind, start.Text = StartGoesOn, "continues at its current position in "+name
-		case topic == rn.topics.DeviceLog:
-			start.Kind, start.Text = StartPresent, "starts at the present: it reads the messages that devices send from now on"
-		case unconfirmed[topic]:
-			start.Kind, start.Text = StartUnknown, fmt.Sprintf("starts at the oldest record of %s, or at the position of the pipelines that already read it", name)
-		default:
-			start.Kind, start.Text = rn.startInTopic(ctx, s, topic)
-		}
-		if unconfirmed[topic] && s.State != "waiting" {
-			start.Text += `; some partitions have not confirmed the change yet, so wait until "gemello pipeline list" shows running`
-		}
-		list = append(list, start)
-	}
-	return list
-}
-
-// startInTopic compares the first offsets of a pipeline with the oldest records of a topic.
-func (rn *Runner) startInTopic(ctx context.Context, s *Status, topic string) (kind, text string) {
-	var ahead int64
-	if slices.ContainsFunc(s.Partitions, func(p Partition) bool { return p.Source == topic && p.Start > 0 }) {
-		ranges, err := rn.log.Offsets(ctx, topic)
-		if err != nil {
-			return StartUnknown, fmt.Sprintf("starts at the oldest record of topic %s, or at the position of the pipelines that already read it", topic)
-		}
-		for i := range s.Partitions {
-			if p := &s.Partitions[i]; p.Source == topic {
-				ahead += max(0, p.Start-ranges[p.Partition].Start)
-			}
-		}
-	}
-	if ahead == 0 {
-		return StartOldest, "starts at the oldest record of topic " + topic
-	}
-	return StartPosition, fmt.Sprintf("starts at the position that earlier pipelines have reached in topic %s, %s after its oldest record; earlier records are not read",
-		topic, plural.Count(ahead, "offset"))
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/actors/streams/reach"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
@@ -36,7 +37,7 @@ func (rn *Runner) StateProblems() []StateProblem { return rn.stateProblems(rn.Gr
 // stateWarnings returns the problems of one pipeline.
 func (rn *Runner) stateWarnings(sources []*source, name string) (list []pipeline.Warning) {
 	for _, p := range rn.stateProblems(hostsOf(sources), name) {
-		list = withWarning(list, p.Text)
+		list = WithWarning(list, p.Text)
 	}
 	return list
 }
@@ -60,7 +61,7 @@ func (rn *Runner) stateProblems(hosts []*host.Host, only string) (list []StatePr
 }
 
 func gatherStateFacts(hosts []*host.Host, now time.Time) map[string]stateFacts {
-	facts, shownSince := map[string]stateFacts{}, int64(windows.TickOf(now.Add(-gapShownFor)))
+	facts, shownSince := map[string]stateFacts{}, int64(windows.TickOf(now.Add(-reach.GapShownFor)))
 	for _, h := range hosts {
 		c := h.Committed()
 		if c == nil {

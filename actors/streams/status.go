@@ -9,6 +9,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/internal/fanout"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
@@ -67,13 +68,13 @@ func (rn *Runner) Pipelines(ctx context.Context, names ...string) ([]Status, err
 		return nil, err
 	}
 	var list []Status
-	seen := reports{}
+	seen := Reports{}
 	for _, d := range defs {
 		if len(names) == 0 || slices.Contains(names, d.Name) {
 			if err := ctx.Err(); errors.Is(err, context.Canceled) {
 				return nil, err
 			}
-			list = append(list, rn.pipelineStatus(ctx, d, seen))
+			list = append(list, rn.PipelineStatus(ctx, d, seen))
 		}
 	}
 	return list, nil
@@ -87,19 +88,19 @@ func (rn *Runner) Pipeline(ctx context.Context, name string) (Status, []*sql.Que
 	}
 	for _, d := range defs {
 		if d.Name == name {
-			s := rn.pipelineStatus(ctx, d, reports{})
-			queries, err := pipelines.Compile(rn.asRunning(d), len(s.Sources) == 0 || !slices.ContainsFunc(s.Sources, rn.isShuffle))
+			s := rn.PipelineStatus(ctx, d, Reports{})
+			queries, err := pipelines.Compile(rn.catalog.AsRunning(d), len(s.Sources) == 0 || !slices.ContainsFunc(s.Sources, rn.catalog.IsShuffle))
 			return s, queries, err
 		}
 	}
-	return Status{}, nil, fmt.Errorf("%w: %q", ErrNoPipeline, name)
+	return Status{}, nil, fmt.Errorf("%w: %q", catalog.ErrNoPipeline, name)
 }
 
-// reports are what cores said of their pipelines, by partition of a source. Each is asked
+// Reports are what cores said of their pipelines, by partition of a source. Each is asked
 // once.
-type reports map[*source][]*report
+type Reports map[*source][]*report
 
-func (r reports) of(ctx context.Context, rn *Runner, s *source) []*report {
+func (r Reports) of(ctx context.Context, rn *Runner, s *source) []*report {
 	if all := r[s]; all != nil {
 		return all
 	}
@@ -115,40 +116,40 @@ func (r reports) of(ctx context.Context, rn *Runner, s *source) []*report {
 	return all
 }
 
-func (rn *Runner) pipelineStatus(ctx context.Context, d pipelines.Definition, seen reports) Status {
+func (rn *Runner) PipelineStatus(ctx context.Context, d pipelines.Definition, seen Reports) Status {
 	s := Status{Definition: d, State: "starting"}
-	t, err := rn.topicsOf(&d)
+	t, err := rn.catalog.Compile(&d)
 	if err != nil {
 		s.State, s.Cause = "waiting", err.Error()
 		return s
 	}
-	s.Warnings, s.NewerRules = t.warnings, rn.newerRules(&d, &t)
-	for _, q := range t.queries {
-		if !slices.Contains(s.Sources, q.source) {
-			s.Sources = append(s.Sources, q.source)
+	s.Warnings, s.NewerRules = t.Warnings, rn.newerRules(&d, &t)
+	for _, q := range t.Topics {
+		if !slices.Contains(s.Sources, q.Source) {
+			s.Sources = append(s.Sources, q.Source)
 		}
-		if !slices.Contains(s.Into, q.into) {
-			s.Into = append(s.Into, q.into)
+		if !slices.Contains(s.Into, q.Into) {
+			s.Into = append(s.Into, q.Into)
 		}
 	}
 	rn.mu.Lock()
 	s.Cause, s.Upgrade = rn.setupErrors[d.Name], rn.upgradeNotice
 	rn.mu.Unlock()
-	sources, _ := rn.sourcesOf(&d) // its topics are known
+	sources, _ := rn.SourcesOf(&d) // its topics are known
 	s.Inputs = slices.Clone(s.Sources)
-	if sources.merged {
-		s.Sources = append(s.Sources, t.shuffle.Name)
+	if sources.Merged {
+		s.Sources = append(s.Sources, t.Shuffle.Name)
 	}
 	course := rn.Settings.Course(d.Name)
-	s.Warnings = slices.Concat(s.Warnings, rn.stateWarnings(sources.running, d.Name), waitingEditWarnings(&course, &d), gapWarnings(&course, rn.Group.Now()), rn.chainWarnings(&d, t.plans[0]))
+	s.Warnings = slices.Concat(s.Warnings, rn.stateWarnings(sources.running, d.Name), waitingEditWarnings(&course, &d), gapWarnings(&course, rn.Group.Now()), rn.ChainWarnings(&d, t.Plan))
 	s.Warnings = append(s.Warnings, rn.unmergedWarnings(&course, &d)...)
 	for _, r := range d.References.List() {
-		if problem := rn.references.Problem(pipeline.ReferenceKey(d.Name, r.Name)); problem != "" && r.Topic != "" {
-			s.Warnings = withWarning(s.Warnings, "the reference "+r.Name+" may be incomplete or outdated: "+problem)
+		if problem := rn.Tables.Problem(pipeline.ReferenceKey(d.Name, r.Name)); problem != "" && r.Topic != "" {
+			s.Warnings = WithWarning(s.Warnings, "the reference "+r.Name+" may be incomplete or outdated: "+problem)
 		}
 	}
 	s.SnapshotBytes = snapshotBytes(sources.running, d.Name)
-	s.Handover, s.Backfilled = handoverOf(&course), !course.Backfilled.IsZero()
+	s.Handover, s.Backfilled = HandoverOf(&course), !course.Backfilled.IsZero()
 	if s.Cause != "" {
 		s.State = "waiting"
 		return s
@@ -161,7 +162,7 @@ func (rn *Runner) pipelineStatus(ctx context.Context, d pipelines.Definition, se
 		for i, r := range all[:min(used, len(all))] {
 			skipped := r.Skipped[d.Name]
 			p := Partition{
-				Source: src.topic, Partition: int32(i), Merges: rn.isShuffle(src.topic),
+				Source: src.topic, Partition: int32(i), Merges: rn.catalog.IsShuffle(src.topic),
 				Start: r.Starts[d.Name], Position: r.Position, Lag: r.Lag + skipped.Current, Skipped: skipped,
 			}
 			p.Figures.Watermark, p.Figures.Arrival = windows.Unset, windows.Unset
@@ -178,10 +179,10 @@ func (rn *Runner) pipelineStatus(ctx context.Context, d pipelines.Definition, se
 				running++
 			}
 			if r.Foreign {
-				s.Warnings = withWarning(s.Warnings, rn.foreignWarning(&d, t.plans[0], src.topic))
+				s.Warnings = WithWarning(s.Warnings, rn.foreignWarning(&d, t.Plan, src.topic))
 			}
 			for topic, cause := range r.Refused {
-				if t.writes(topic) {
+				if t.Writes(topic) {
 					suspended = cmp.Or(suspended, cause)
 				}
 			}
@@ -191,11 +192,11 @@ func (rn *Runner) pipelineStatus(ctx context.Context, d pipelines.Definition, se
 		}
 	}
 	if len(affected.Counts) > 0 {
-		queries, _ := rn.compile(&d, !sources.merged) // its topics are known
-		s.Affected = affected.WeekLines(windows.TickOf(rn.Group.Now()), pipelines.RemediesOf(&d, queries, rn.enrichmentKeys()))
+		queries, _ := rn.catalog.PlanFor(&d, !sources.Merged) // its topics are known
+		s.Affected = affected.WeekLines(windows.TickOf(rn.Group.Now()), pipelines.RemediesOf(&d, queries, rn.catalog.EnrichmentKeys()))
 	}
 	s.showIdleWatermarks()
-	s.Warnings = append(s.Warnings, rn.emptyWriterWarnings(ctx, &s, t.plans[0])...)
+	s.Warnings = append(s.Warnings, rn.emptyWriterWarnings(ctx, &s, t.Plan)...)
 	// Whoever waits for a new pipeline waits for all of its partitions.
 	switch {
 	case suspended != "":

@@ -12,12 +12,12 @@ import (
 func (rn *Runner) removeUnusedStores(runs []pipelines.Definition) {
 	read := map[string]bool{}
 	for i := range runs {
-		t, err := rn.topicsOf(&runs[i])
+		t, err := rn.catalog.Compile(&runs[i])
 		if err != nil {
 			return // any store may belong to this pipeline
 		}
-		read[t.shuffle.Name] = true
-		for _, topic := range t.sourceTopics() {
+		read[t.Shuffle.Name] = true
+		for _, topic := range t.SourceTopics() {
 			read[topic] = true
 		}
 	}

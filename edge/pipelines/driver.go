@@ -16,6 +16,8 @@ import (
 
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/catalog"
+	"github.com/gemello/gemello/actors/streams/change"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/manifest"
 	"github.com/gemello/gemello/edge/agent/driver"
@@ -28,6 +30,7 @@ import (
 // Options configure a Driver.
 type Options struct {
 	Runner *streams.Runner
+	Editor *change.Editor
 	Log    *eventlog.Log
 	// Record returns the record of the device log for a message.
 	Record   func(registry.Telemetry) eventlog.Record
@@ -93,7 +96,7 @@ func (d *Driver) Prepare(ctx context.Context, m manifest.Module, _ manifest.Regi
 	if err != nil {
 		return err
 	}
-	checked, err := d.o.Runner.Check(ctx, def)
+	checked, err := d.o.Editor.Check(ctx, def)
 	if _, inQuery := errors.AsType[*syntax.Error](checked.Err); inQuery || errors.Is(checked.Err, pipeline.ErrDefinition) {
 		return unreadable(&def, checked.Err)
 	}
@@ -152,12 +155,12 @@ func (d *Driver) apply(ctx context.Context, def *pipeline.Definition) error {
 		return err
 	}
 	d.o.InputsChanged()
-	if err := d.o.Runner.ApplyPipelines(ctx, audit, *def); err != nil {
+	if err := d.o.Editor.ApplyPipelines(ctx, audit, *def); err != nil {
 		return err
 	}
 	status, err := d.o.Runner.Pipelines(ctx, def.Name)
 	if len(status) == 1 && status[0].State == "suspended" {
-		_, err = d.o.Runner.ResumePipeline(ctx, def.Name, audit)
+		_, err = d.o.Editor.ResumePipeline(ctx, def.Name, audit)
 	}
 	return err
 }
@@ -187,7 +190,7 @@ func (d *Driver) Remove(ctx context.Context, module string) error {
 
 func (d *Driver) deletePipeline(ctx context.Context, name string) error {
 	defer d.o.InputsChanged()
-	if err := d.o.Runner.DeletePipeline(ctx, name, audit); !errors.Is(err, streams.ErrNoPipeline) {
+	if err := d.o.Editor.DeletePipeline(ctx, name, audit); !errors.Is(err, catalog.ErrNoPipeline) {
 		return err
 	}
 	return nil
@@ -244,9 +247,9 @@ func (d *Driver) Save(topic string, position int64) { d.o.Runner.SaveInput(topic
 
 // Overrun implements inputs.Pipelines. The module fails, and its restart policy applies.
 func (d *Driver) Overrun(ctx context.Context, module string) error {
-	err := d.o.Runner.StopPipeline(ctx, pipelineName(module), audit)
+	err := d.o.Editor.StopPipeline(ctx, pipelineName(module), audit)
 	d.o.InputsChanged()
-	if err != nil && !errors.Is(err, streams.ErrNoPipeline) {
+	if err != nil && !errors.Is(err, catalog.ErrNoPipeline) {
 		return err
 	}
 	d.o.Logger.Warn("a pipeline module cannot keep up with its input; dropping its open windows and its unread messages", "module", module)

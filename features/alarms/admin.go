@@ -66,7 +66,7 @@ func newRegistry(p *hub.Parts) *rules.Registry {
 			if _, err := p.Topics.EnsureAlarmTopic(ctx); err != nil {
 				return nil, err
 			}
-			return p.Actors.StartTwinsFor(ctx, rule)
+			return p.Actors.Catalog.StartTwinsFor(ctx, rule)
 		},
 		Upgraded:      func(what string) error { return p.Actors.CheckLevel(claims.AlarmLifeLevel, what) },
 		UpgradedFully: func(what string) error { return p.Actors.CheckLevel(actors.LevelSnapshots, what) },
@@ -79,7 +79,7 @@ func newRegistry(p *hub.Parts) *rules.Registry {
 
 // adviseOnRepairs warns if repairs write to a rule's topic. All rows of a device that always uploads late are repaired rows.
 func adviseOnRepairs(p *hub.Parts, topic string) []string {
-	if topic == "" || p.Actors.RepairedQueryInto(topic) == nil {
+	if topic == "" || p.Actors.Catalog.RepairedQueryInto(topic) == nil {
 		return nil
 	}
 	return []string{fmt.Sprintf("the rule skips the repaired rows of topic %s, so it never sees readings that arrive later than the pipeline's delay; "+

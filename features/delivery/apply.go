@@ -294,7 +294,7 @@ func (m *Manager) checkTopic(ctx context.Context, c *change) error {
 		return err
 	}
 	// A sink that reaches devices may come before its query, so that its topic is protected from the beginning.
-	if c.keepsPosition() || c.ReachesDevices() || len(m.o.Node.QueriesInto(c.Topic)) > 0 || slices.Contains(m.o.Node.Plan().Routing.Topics(), c.Topic) {
+	if c.keepsPosition() || c.ReachesDevices() || len(m.o.Node.Catalog.QueriesInto(c.Topic)) > 0 || slices.Contains(m.o.Node.Plan().Routing.Topics(), c.Topic) {
 		c.notef("topic %s does not exist yet; the sink starts when the topic is created", c.Topic)
 		return nil
 	}

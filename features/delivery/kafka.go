@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 
 	"github.com/gemello/gemello/actors/settings"
-	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/claims"
 	"github.com/gemello/gemello/sinks/definition"
@@ -102,16 +102,16 @@ func (m *Manager) refuseTarget(ctx context.Context, d *definition.Sink) string {
 	if slices.Contains(settings.ProtectedTopics(node.SharedSettings().Snapshot()), topic) {
 		return "that topic controls devices or holds alarm events, so only the hub's queries and rules may write to it"
 	}
-	flows := node.Flows()
+	flows := node.Catalog.Flows()
 	routing, err := node.Router.Routing()
 	if err != nil {
 		return "the hub cannot tell whether a route writes to that topic (" + err.Error() + ")"
 	}
-	if slices.Contains(routing.Topics(), topic) || slices.ContainsFunc(flows, func(f streams.Flow) bool { return f.Into == topic }) {
+	if slices.Contains(routing.Topics(), topic) || slices.ContainsFunc(flows, func(f catalog.Flow) bool { return f.Into == topic }) {
 		return "a pipeline or a route writes to that topic"
 	}
 	next := map[string][]string{}
-	for _, f := range append(flows, node.AlarmFlows()...) {
+	for _, f := range append(flows, node.Catalog.AlarmFlows()...) {
 		next[f.From] = append(next[f.From], f.Into)
 	}
 	stored, _ := node.StoredSinks() // a sink that cannot be decoded does not run

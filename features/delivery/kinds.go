@@ -41,7 +41,7 @@ func (k *sinkKinds) build(d definition.Sink) (sinks.Sink, error) {
 	switch d.Kind() {
 	case definition.KindPostgres:
 		return postgres.New(d, postgres.Options{
-			Columns: columns, Queries: func() []*sql.Query { return k.Actors.QueriesInto(d.Topic) }, Logger: k.Logger.With("sink", d.Name),
+			Columns: columns, Queries: func() []*sql.Query { return k.Actors.Catalog.QueriesInto(d.Topic) }, Logger: k.Logger.With("sink", d.Name),
 			Network: k.Network,
 		})
 	case definition.KindFiles:
@@ -66,7 +66,7 @@ func (k *sinkKinds) build(d definition.Sink) (sinks.Sink, error) {
 		return kafka.New(d, kafka.Options{
 			Hub: k.Config.Hub, Log: k.Log, Guard: k.manager.guardOf(&d), Fields: k.manager.fieldsOf(d.Name),
 			Columns: func() []rows.Column {
-				return withDeviceTypes(columns(), k.Actors.QueriesInto(d.Topic), k.DeclaredFields())
+				return withDeviceTypes(columns(), k.Actors.Catalog.QueriesInto(d.Topic), k.DeclaredFields())
 			},
 			Private: k.Config.Routing.PrivateWebhooks, Network: k.Network, Now: k.Clock.Now, Logger: k.Logger.With("sink", d.Name),
 			Register: func(ctx context.Context, subject, schema string) (int, error) {
@@ -83,7 +83,7 @@ func fixedColumnNames(node *actors.Node, topic string) (names []string) {
 	if slices.Contains(node.Plan().Routing.Topics(), topic) {
 		return nil
 	}
-	queries := node.QueriesInto(topic)
+	queries := node.Catalog.QueriesInto(topic)
 	for _, q := range queries {
 		if !q.HasFixedColumns() {
 			return nil

@@ -14,7 +14,7 @@ import (
 // revisionAdvice returns what the user must know if a query with GRACE writes the sink's topic, or
 // "" if there is nothing to say. Such a query writes a window's row again when late records arrive.
 func (m *Manager) revisionAdvice(d *definition.Sink, kind string) string {
-	queries := m.o.Node.QueriesInto(d.Topic)
+	queries := m.o.Node.Catalog.QueriesInto(d.Topic)
 	i := slices.IndexFunc(queries, func(q *sql.Query) bool { return q.Grace > 0 })
 	if i < 0 || kind == definition.KindPostgres && len(d.Key) > 0 {
 		return ""
@@ -67,14 +67,14 @@ const repairShownFor = 7 * 24 * time.Hour
 // repairAdvice returns a warning if repairs change the sink's topic and the destination does not follow
 // them, or else "". repairedAt is when the sink last passed a row of a repair.
 func (m *Manager) repairAdvice(d *definition.Sink, kind string, repairedAt time.Time) string {
-	q := m.o.Node.RepairedQueryInto(d.Topic)
+	q := m.o.Node.Catalog.RepairedQueryInto(d.Topic)
 	if q == nil && m.o.Now().Sub(repairedAt) < repairShownFor {
-		if queries := m.o.Node.QueriesInto(d.Topic); len(queries) > 0 {
+		if queries := m.o.Node.Catalog.QueriesInto(d.Topic); len(queries) > 0 {
 			q = queries[0]
 		}
 	}
 	if kind == definition.KindPostgres && len(d.Key) > 0 {
-		return keyWarning(d.Key, m.o.Node.QueriesInto(d.Topic), q != nil)
+		return keyWarning(d.Key, m.o.Node.Catalog.QueriesInto(d.Topic), q != nil)
 	}
 	if q == nil {
 		return ""

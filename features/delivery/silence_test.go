@@ -36,7 +36,7 @@ func TestALateReportKeepsTheStateOfASink(t *testing.T) {
 
 func TestASinkWaitsOnlyForASilentNode(t *testing.T) {
 	n := hubtest.StartNode(t)
-	m := &Manager{o: Options{Now: time.Now, Log: n.Log, Node: n.Node}, watched: []sinkapi.Status{{Name: "s", State: sinkapi.Running}}}
+	m := &Manager{o: Options{Now: time.Now, Log: n.Catalog.Log, Node: n.Node}, watched: []sinkapi.Status{{Name: "s", State: sinkapi.Running}}}
 	stored, missing := &definition.Stored{Definition: definition.Sink{Name: "s"}}, []string{"b"}
 	if s := m.merge(stored, nil, missing, nil, 1); s.State != sinkapi.Running || s.Cause != "" {
 		t.Errorf("after a late report the sink is %s (%q)", s.State, s.Cause)

@@ -39,7 +39,7 @@ func (m *Manager) tagWarning(d *definition.Sink) string {
 // the sink can write.
 func (m *Manager) tagWriter(d *definition.Sink) protect.Writer {
 	w := protect.Writer{What: "the action sink " + d.Name, Advice: "base the group on a tag that the sink's query does not select"}
-	queries := m.o.Node.QueriesInto(d.Topic)
+	queries := m.o.Node.Catalog.QueriesInto(d.Topic)
 	if len(queries) == 0 || slices.Contains(m.o.Node.Plan().Routing.Topics(), d.Topic) ||
 		slices.ContainsFunc(queries, func(q *sql.Query) bool { return !q.HasFixedColumns() }) {
 		w.Tags, w.Advice = protect.Tags{{}}, "fill the topic "+d.Topic+" only by a query that names each of its columns"

@@ -164,7 +164,7 @@ func (k *keeper) dropDeletions(ctx context.Context) {
 // while a result topic can have a row that has counted the deleted messages. If there are too many deletions
 // for that, they all go, and count as a loss for all devices.
 func (k *keeper) forgettable(ctx context.Context, done []deletions.Deletion, now time.Time) ([]deletions.Deletion, error) {
-	pipelines, err := k.p.Actors.Repairables()
+	pipelines, err := k.p.Actors.Catalog.Repairables()
 	if err != nil {
 		return nil, err
 	}

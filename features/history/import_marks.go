@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/partition/marks"
-	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/features/history/recorder"
 	"github.com/gemello/gemello/features/history/witness"
 	"github.com/gemello/gemello/hub"
@@ -17,9 +17,9 @@ import (
 )
 
 // importReaders returns the pipelines whose rows an import corrects.
-func importReaders(p *hub.Parts) ([]streams.Repairable, error) {
-	all, err := p.Actors.Repairables()
-	return slices.DeleteFunc(all, func(r streams.Repairable) bool {
+func importReaders(p *hub.Parts) ([]catalog.Repairable, error) {
+	all, err := p.Actors.Catalog.Repairables()
+	return slices.DeleteFunc(all, func(r catalog.Repairable) bool {
 		return r.Repair == 0 || !slices.Contains(r.Sources, history.Devices)
 	}), err
 }
@@ -48,7 +48,7 @@ func appendMarks(ctx context.Context, p *hub.Parts, at int64, spans []recorder.S
 		return err
 	}
 	for i := range readers {
-		if err := p.Actors.AppendMarks(ctx, marksOf(&readers[i], at, spans)); err != nil {
+		if err := p.Actors.Catalog.AppendMarks(ctx, marksOf(&readers[i], at, spans)); err != nil {
 			return err
 		}
 	}
@@ -56,7 +56,7 @@ func appendMarks(ctx context.Context, p *hub.Parts, at int64, spans []recorder.S
 }
 
 // marksOf returns the marks for those readings of an import that are within a pipeline's setting repair.
-func marksOf(r *streams.Repairable, imported int64, spans []recorder.Span) (list []marks.Mark) {
+func marksOf(r *catalog.Repairable, imported int64, spans []recorder.Span) (list []marks.Mark) {
 	oldest := windows.TickOfMillis(imported) - r.Repair
 	for _, s := range spans {
 		m := marks.Mark{Pipeline: r.Name, From: max(windows.TickOfMillis(s.From), oldest), To: windows.TickOfMillis(s.To) - 1}

@@ -71,7 +71,7 @@ func declaredColumns(p *hub.Parts, source string) (columns []sql.Column) {
 		}
 		return columns
 	}
-	for _, q := range p.Actors.QueriesInto(source) {
+	for _, q := range p.Actors.Catalog.QueriesInto(source) {
 		for _, c := range q.OutputColumns() {
 			columns = append(columns, sql.Column{Name: c.Name, Type: syntax.TypeOf(c.Kind)})
 		}

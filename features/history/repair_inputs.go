@@ -42,7 +42,7 @@ func watchInputs(ctx context.Context, p *hub.Parts) {
 // inputsOfRepairs returns the sources that repairs may read, how old the twins of automatic repairs can be, and
 // whether any pipeline has the setting repair.
 func inputsOfRepairs(p *hub.Parts) (sources []string, twinsFor time.Duration, automatic bool, err error) {
-	all, err := p.Actors.Repairables()
+	all, err := p.Actors.Catalog.Repairables()
 	for i := range all {
 		r := &all[i]
 		sources, automatic = append(sources, r.Sources...), automatic || r.Repair > 0

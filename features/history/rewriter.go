@@ -67,7 +67,7 @@ func (w *rewriter) Followers() map[string][]string {
 }
 
 func (w *rewriter) RepairAdvice(changed history.Period) (list []string) {
-	all, _ := w.p.Actors.Repairables() // the rewrite has reported the error
+	all, _ := w.p.Actors.Catalog.Repairables() // the rewrite has reported the error
 	oldest := time.UnixMilli(changed.From - 1)
 	for i := range all {
 		r := &all[i]
@@ -77,5 +77,5 @@ func (w *rewriter) RepairAdvice(changed history.Period) (list []string) {
 				r.Name, oldest.UTC().Format(time.RFC3339)))
 		}
 	}
-	return append(list, w.p.Actors.BeyondRepair()...)
+	return append(list, w.p.Actors.Catalog.BeyondRepair()...)
 }

@@ -6,6 +6,8 @@ import (
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/backup"
 	"github.com/gemello/gemello/actors/lead"
+	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/features/repair/leader"
@@ -42,12 +44,18 @@ func topics(hubName string) []backup.OwnedTopic {
 	return []backup.OwnedTopic{{TopicSpec: eventlog.RepairsTopic(hubName), Owner: "the repairs", Backup: backupfile.KindTopic}}
 }
 
+// pipelines joins the stored and the running pipelines into a [leader.Pipelines].
+type pipelines struct {
+	*catalog.Catalog
+	*streams.Runner
+}
+
 func options(p *hub.Parts) leader.Options {
 	o := leader.Options{
-		Log: p.Log, Hub: p.Config.Hub, Settings: p.Actors.SharedSettings(), Pipelines: p.Actors.Runner, Past: p.Past,
+		Log: p.Log, Hub: p.Config.Hub, Settings: p.Actors.SharedSettings(), Pipelines: pipelines{p.Actors.Catalog, p.Actors.Runner}, Past: p.Past,
 		Compile: func(ctx context.Context, d pipeline.Definition) (*recompute.Pipeline, error) {
 			known := recompute.CompileOptions{Schemas: p.Schemas.Schemas(ctx, d.Registry)}
-			for _, e := range p.Actors.Enrichments() {
+			for _, e := range p.Actors.Catalog.Enrichments() {
 				known.Enrichments = append(known.Enrichments, e.Key)
 			}
 			return recompute.Compile(d, known)

@@ -88,7 +88,7 @@ type topicUse struct{ exists, pipelineReads, pipelineWrites, routeWrites bool }
 
 // useOf looks up the uses of a name. With an error, it returns the uses that it could find.
 func (c Topics) useOf(ctx context.Context, topic string) (use topicUse, err error) {
-	for _, f := range c.Node.Flows() {
+	for _, f := range c.Node.Catalog.Flows() {
 		use.pipelineReads = use.pipelineReads || f.From == topic
 		use.pipelineWrites = use.pipelineWrites || f.Into == topic
 	}

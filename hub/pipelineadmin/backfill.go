@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/change"
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/sql/pipeline"
@@ -33,7 +34,7 @@ func (p Pipelines) imported(ctx context.Context, o pipelineapi.ApplyOptions) (ti
 
 // repairBackfill requests a repair for a backfill over corrected rows, and adds the outcome to s. from is
 // zero for a start with the oldest records.
-func (p Pipelines) repairBackfill(ctx context.Context, s *streams.Applied, from time.Time, by device.Audit) {
+func (p Pipelines) repairBackfill(ctx context.Context, s *change.Applied, from time.Time, by device.Audit) {
 	if s.Corrected == "" || p.Repairs == nil {
 		return
 	}
@@ -46,7 +47,7 @@ func (p Pipelines) repairBackfill(ctx context.Context, s *streams.Applied, from 
 			"topic %s may have corrected rows, so the results may count outdated versions, and no repair could be started: %v", s.Corrected, err)})
 		return
 	}
-	if i := slices.IndexFunc(s.Starts, func(start streams.Start) bool { return start.Source == s.Corrected }); i >= 0 {
+	if i := slices.IndexFunc(s.Starts, func(start change.Start) bool { return start.Source == s.Corrected }); i >= 0 {
 		s.Starts[i].Text += `; the topic may have corrected rows, so a repair follows, which "gemello pipeline list" shows`
 	}
 }

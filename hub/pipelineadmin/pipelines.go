@@ -13,6 +13,8 @@ import (
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/partition/trial"
 	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/change"
+	"github.com/gemello/gemello/actors/streams/inspect"
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
@@ -67,7 +69,7 @@ func (p Pipelines) Apply(ctx context.Context, defs []pipeline.Definition, o pipe
 		return nil, err
 	}
 	imported, importWarnings := p.imported(ctx, o)
-	how := streams.How{FromStart: o.FromStart, From: o.From, Restart: o.Restart, NewRules: o.NewRules, Imported: imported}
+	how := change.How{FromStart: o.FromStart, From: o.From, Restart: o.Restart, NewRules: o.NewRules, Imported: imported}
 	applied, err := p.Node.ApplyAs(ctx, a, how, defs...)
 	for i := range applied {
 		s := &applied[i]
@@ -90,7 +92,7 @@ func (p Pipelines) Upgrade(ctx context.Context, name string, restart bool, a dev
 }
 
 // answer converts the result of an apply. Except in a dry run, it returns at least one pipeline, or an error.
-func (p Pipelines) answer(ctx context.Context, applied []streams.Applied, err error) ([]pipelineapi.Pipeline, error) {
+func (p Pipelines) answer(ctx context.Context, applied []change.Applied, err error) ([]pipelineapi.Pipeline, error) {
 	var bad *syntax.Error
 	if errors.As(err, &bad) {
 		return nil, fmt.Errorf("%w: %w", rest.ErrSQL, err)
@@ -101,7 +103,7 @@ func (p Pipelines) answer(ctx context.Context, applied []streams.Applied, err er
 	out := make([]pipelineapi.Pipeline, 0, len(applied))
 	look, cancel := context.WithTimeout(ctx, remarksWithin)
 	defer cancel()
-	samples := streams.Samples{}
+	samples := inspect.Samples{}
 	for i := range applied {
 		s := &applied[i]
 		one := apiPipeline(&s.Status)

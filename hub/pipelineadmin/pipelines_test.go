@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
@@ -42,7 +43,7 @@ func TestAPipelineIsCheckedAppliedExplainedAndDeleted(t *testing.T) {
 	if err := p.Delete(ctx, "p", device.Audit{}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := p.Get(ctx, "p"); !errors.Is(err, streams.ErrNoPipeline) {
+	if _, err := p.Get(ctx, "p"); !errors.Is(err, catalog.ErrNoPipeline) {
 		t.Errorf("after the deletion: %v", err)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/actors"
-	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/sql/pipeline"
@@ -22,7 +22,7 @@ const maxShownReference = 4 << 20
 // References is the reference data of pipelines as the admin API sees it.
 type References struct{ Node *actors.Node }
 
-func apiReference(s *streams.ReferenceStatus) pipelineapi.Reference {
+func apiReference(s *catalog.ReferenceStatus) pipelineapi.Reference {
 	r := pipelineapi.Reference{Name: s.Name, File: s.File, Topic: s.Topic, Types: s.Types, KeptVersions: len(s.Versions), Problem: s.Problem}
 	if n := len(s.Versions); n > 0 {
 		v := s.Versions[n-1]
@@ -32,7 +32,7 @@ func apiReference(s *streams.ReferenceStatus) pipelineapi.Reference {
 }
 
 func (r References) List(name string) (list []pipelineapi.Reference, err error) {
-	all, err := r.Node.References(name)
+	all, err := r.Node.Catalog.References(name)
 	for i := range all {
 		list = append(list, apiReference(&all[i]))
 	}
@@ -40,12 +40,12 @@ func (r References) List(name string) (list []pipelineapi.Reference, err error) 
 }
 
 func (r References) Get(name, reference string, limit int) (pipelineapi.Reference, error) {
-	s, err := r.Node.Reference(name, reference)
+	s, err := r.Node.Catalog.Reference(name, reference)
 	out := apiReference(&s)
 	if err != nil || len(s.Versions) == 0 {
 		return out, err
 	}
-	rows, columns, err := r.Node.ReferenceData(s.Versions[len(s.Versions)-1])
+	rows, columns, err := r.Node.Catalog.ReferenceData(s.Versions[len(s.Versions)-1])
 	for _, c := range columns {
 		column := pipelineapi.ReferenceColumn{Name: c.Name, Types: []string{}}
 		for _, kind := range c.Kinds {
@@ -65,7 +65,7 @@ func (r References) Get(name, reference string, limit int) (pipelineapi.Referenc
 }
 
 func (r References) Set(ctx context.Context, name, reference, file string, content io.Reader, a device.Audit) (pipelineapi.Reference, error) {
-	types, err := r.Node.ReferenceTypes(ctx, name, reference)
+	types, err := r.Node.Catalog.ReferenceTypes(ctx, name, reference)
 	if err != nil {
 		return pipelineapi.Reference{}, err
 	}
@@ -77,8 +77,8 @@ func (r References) Set(ctx context.Context, name, reference, file string, conte
 	if err != nil {
 		return pipelineapi.Reference{}, err
 	}
-	s, err := r.Node.Reference(name, reference)
+	s, err := r.Node.Catalog.Reference(name, reference)
 	out := apiReference(&s)
-	out.Pending, out.Warnings = !confirmed, slices.Concat(data.Warnings, pipeline.Texts(r.Node.ReferenceWarnings(name)))
+	out.Pending, out.Warnings = !confirmed, slices.Concat(data.Warnings, pipeline.Texts(r.Node.Catalog.ReferenceWarnings(name)))
 	return out, err
 }

@@ -111,7 +111,7 @@ func (p Pipelines) retentionWarnings(ctx context.Context, d pipeline.Definition)
 
 // NoteRetention adds a note to a topic for each pipeline whose repairs need the topic's records for longer.
 func (p Pipelines) NoteRetention(ctx context.Context, d *topicapi.Detail) error {
-	all, err := p.Node.Repairables()
+	all, err := p.Node.Catalog.Repairables()
 	if err != nil || p.Past == nil {
 		return err
 	}

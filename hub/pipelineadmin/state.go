@@ -14,12 +14,12 @@ import (
 type ActorStates struct{ Node *actors.Node }
 
 func (s ActorStates) Access(pipeline string) (pipelineapi.ActorAccess, error) {
-	access, err := s.Node.StateAccess(pipeline)
+	access, err := s.Node.Catalog.StateAccess(pipeline)
 	return pipelineapi.ActorAccess(access), err
 }
 
 func (s ActorStates) DeviceAccess() (list []pipelineapi.ActorAccess, err error) {
-	all, err := s.Node.DeviceStateAccess()
+	all, err := s.Node.Catalog.DeviceStateAccess()
 	for _, access := range all {
 		list = append(list, pipelineapi.ActorAccess(access))
 	}

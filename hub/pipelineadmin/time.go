@@ -7,7 +7,8 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
-	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/catalog"
+	"github.com/gemello/gemello/actors/streams/inspect"
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/internal/duration"
 	"github.com/gemello/gemello/windows"
@@ -19,7 +20,7 @@ func (p Pipelines) Get(ctx context.Context, name string) (pipelineapi.Pipeline, 
 		return pipelineapi.Pipeline{}, err
 	}
 	if len(list) == 0 {
-		return pipelineapi.Pipeline{}, fmt.Errorf("%w: %q", streams.ErrNoPipeline, name)
+		return pipelineapi.Pipeline{}, fmt.Errorf("%w: %q", catalog.ErrNoPipeline, name)
 	}
 	found := p.withRepairs(ctx, list)[0]
 	found.ETag = p.Node.DescribePipeline(list[0].Definition).ETag
@@ -34,7 +35,7 @@ func (p Pipelines) Time(ctx context.Context, name string) (pipelineapi.PipelineT
 	return apiTime(&t), nil
 }
 
-func apiTime(t *streams.Time) pipelineapi.PipelineTime {
+func apiTime(t *inspect.Time) pipelineapi.PipelineTime {
 	out := pipelineapi.PipelineTime{Now: t.Now.UTC(), Partitions: []pipelineapi.PartitionTime{}, Sample: []pipelineapi.SampledRecord{}}
 	out.Windows = []pipelineapi.TimeWindow{}
 	d := t.Definition.EnsureDefaults()

@@ -10,7 +10,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/partition/trial"
-	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/inspect"
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/sql/pipeline"
@@ -71,7 +71,7 @@ func (t *trialTimes) tell(d *pipeline.Definition, p *trial.Progress, tell func(p
 	}
 	t.next = now.Add(trialTimeEvery)
 	clock, queries, all := p.Time()
-	at := streams.Time{Definition: *d, Now: instant(clock), Partitions: all, Steps: pipelines.Overview(queries, all), Samples: pipelines.Samples(all)}
+	at := inspect.Time{Definition: *d, Now: instant(clock), Partitions: all, Steps: pipelines.Overview(queries, all), Samples: pipelines.Samples(all)}
 	for i := range all {
 		if !slices.Contains(at.Sources, all[i].Source) {
 			at.Sources = append(at.Sources, all[i].Source)

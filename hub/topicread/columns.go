@@ -18,9 +18,9 @@ func DeclaredColumns(node *actors.Node, hub, topic string) []rows.Column {
 	case node.SharedSettings().IsAlarmTopic(topic):
 		return alarmColumns()
 	case topic == names.Events || slices.Contains(node.Plan().Routing.Topics(), topic):
-		return rows.Override(rows.MessageColumns(), rows.OfQueries(node.QueriesInto(topic)...))
+		return rows.Override(rows.MessageColumns(), rows.OfQueries(node.Catalog.QueriesInto(topic)...))
 	}
-	return rows.OfQueries(node.QueriesInto(topic)...)
+	return rows.OfQueries(node.Catalog.QueriesInto(topic)...)
 }
 
 // alarmColumns returns the columns of an alarm.Event.

@@ -55,7 +55,7 @@ func newRig(t *testing.T, changes ...func(*actors.Options)) *rig {
 
 // apply stores a rule as the admin API does.
 func (r *rig) apply(rule alarm.Rule) alarm.Stored {
-	done, err := r.node.StartTwinsFor(r.t.Context(), rule)
+	done, err := r.node.Catalog.StartTwinsFor(r.t.Context(), rule)
 	r.check(err)
 	defer done()
 	stored := alarm.Stored{Rule: rule, Applied: time.Now(), Start: r.ends()}

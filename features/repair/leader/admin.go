@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/settings"
-	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/repair/schedule"
@@ -28,7 +28,7 @@ func (s *Service) definition(ctx context.Context, name string) (d pipeline.Defin
 	}
 	value := s.o.Settings.Get(settings.Pipeline + name)
 	if value == nil {
-		return d, fmt.Errorf("%w: %.80q", streams.ErrNoPipeline, name)
+		return d, fmt.Errorf("%w: %.80q", catalog.ErrNoPipeline, name)
 	}
 	err = s.o.Settings.ParsePipeline(value, &d)
 	return d, err
@@ -157,7 +157,7 @@ func (s *Service) Describe(ctx context.Context, list []pipelineapi.Pipeline) {
 }
 
 // writerRemarks names the pipelines further up a reader's chain that could not repair some windows.
-func (s *Service) writerRemarks(reader *pipelineapi.Pipeline, writers []streams.Repairable, statuses map[string]*pipelineapi.RepairStatus) (remarks []string) {
+func (s *Service) writerRemarks(reader *pipelineapi.Pipeline, writers []catalog.Repairable, statuses map[string]*pipelineapi.RepairStatus) (remarks []string) {
 	seen := map[string]bool{reader.Name: true}
 	for topics := append([]string{reader.Source}, reader.Sources...); len(topics) > 0; topics = topics[1:] {
 		for i := range writers {

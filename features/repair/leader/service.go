@@ -10,6 +10,7 @@ import (
 
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/pause"
@@ -43,7 +44,7 @@ type Options struct {
 type Pipelines interface {
 	UsesRepairs() bool
 	EnsureRepairsTopic(ctx context.Context) error
-	Repairables() ([]streams.Repairable, error)
+	Repairables() ([]catalog.Repairable, error)
 	Closed(ctx context.Context, name string) (streams.Closure, error)
 	AwaitClosed(ctx context.Context, name string, ends ...windows.Tick) error
 }

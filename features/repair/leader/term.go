@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/partition/marks"
-	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/features/repair/schedule"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -215,7 +215,7 @@ func (t *term) change(ctx context.Context, c call) error {
 		w := t.worker(c.Pipeline)
 		switch {
 		case w == nil:
-			return streams.ErrNoPipeline
+			return catalog.ErrNoPipeline
 		case c.Op == opCancel:
 			w.ledger.Cancel(c.Repair.ID)
 			w.interrupt()

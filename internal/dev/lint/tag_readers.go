@@ -13,12 +13,12 @@ var compilerCall = regexp.MustCompile(`\b((query|group)\.Parse(With|Condition|Ta
 const (
 	// withTagSource are the packages whose stored conditions and queries a groups.Source lists.
 	withTagSource = `actors/fleet actors/partition/devices actors/partition/pipelines actors/partition/twins actors/queries
-		actors/streams api api/access device/campaign device/group features/alarms/conditions features/alarms/fleet
+		actors/streams actors/streams/catalog api api/access device/campaign device/group features/alarms/conditions features/alarms/fleet
 		features/dashboards/definition features/devicetypes/driver features/pubsub/rights features/pubsub/rules features/updates/campaignapi
 		hub hub/config hub/groups`
 	// withoutStoredTags are the packages that store nothing of what they compile, or only the routes of edge
 	// gateways, which never receive tags.
-	withoutStoredTags = `actors/backup actors/partition/trial sql/past api/conditions api/ingroup cmd/cases cmd/folder/kinds device/resource edge/routes
+	withoutStoredTags = `actors/backup actors/partition/trial actors/streams/inspect sql/past api/conditions api/ingroup cmd/cases cmd/folder/kinds device/resource edge/routes
 		cmd/gemello/accesscmd cmd/gemello/devicecmd cmd/gemello/pipelinecmd hub/pipelineadmin
 		features/dashboards/dashboardapi features/dashboards/panels features/gateways/deployments
 		features/devicetypes/advice features/devicetypes/draft features/devicetypes/typeapi

@@ -1,0 +1,49 @@
+package actors
+
+import (
+	"github.com/gemello/gemello/actors/host"
+	"github.com/gemello/gemello/actors/partition/devices"
+	"github.com/gemello/gemello/actors/partition/twinhistory"
+	"github.com/gemello/gemello/actors/schemastore"
+	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/catalog"
+	"github.com/gemello/gemello/actors/streams/change"
+	"github.com/gemello/gemello/actors/streams/inspect"
+	"github.com/gemello/gemello/persistence/eventlog"
+)
+
+// openPipelines builds the parts that describe, run, inspect and change pipelines.
+func (n *Node) openPipelines(feed *host.Feed) {
+	o := &n.options
+	schemas := schemastore.New(n.ctx, schemastore.Options{
+		Settings: n.settings, Log: o.Log, Sealer: o.Sealer, Network: o.Network,
+		Upgraded: n.schemasReady, Now: n.now, Registerer: o.Registerer,
+	})
+	routing := func() *devices.RoutingPlan { return n.Router.Plan() } // the router is built later
+
+	n.Catalog = catalog.New(catalog.Env{
+		Hub:            o.Hub,
+		Group:          n.group,
+		Settings:       n.settings,
+		Shuffles:       eventlog.ShuffleTopics(o.Hub, o.Partitions, o.Topics),
+		Twins:          n.twins,
+		Schemas:        schemas,
+		SchemasReady:   n.schemasReady,
+		Enrichments:    func() []twinhistory.Enrichment { return routing().Routing.BuiltinEnrichments(o.Hub) },
+		CurrentTwin:    n.Registry.Twin,
+		ListeningSince: n.outages.ListeningSince,
+	}, o.Registerer)
+
+	n.Runner = streams.New(n.ctx, n.Catalog, streams.Options{
+		Feed:         feed,
+		Routing:      routing,
+		DeletedSince: n.Registry.DeletedSince,
+		StateBudget:  o.StateBudget,
+		CorrectClock: n.CorrectClock,
+		Delay:        o.PipelineDelay,
+		Registerer:   o.Registerer,
+	})
+
+	n.Inspector = inspect.New(n.Catalog, n.Runner, o.Pools)
+	n.Editor = change.New(n.Catalog, n.Runner, n.Inspector)
+}

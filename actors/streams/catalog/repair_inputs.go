@@ -1,0 +1,74 @@
+package catalog
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/pipeline"
+)
+
+// Repairable describes the input of a pipeline whose rows can be repaired, at least on request.
+type Repairable struct {
+	pipelines.Definition
+	Plan *sql.RepairPlan
+	// Sources has the names of topics, or sql.DevicesSource.
+	Sources []string
+	Results []string
+	// ReadsTwins says that a query has twin columns. OwnTime says that a query takes the event time of a
+	// device's message from something other than its arrival or $time.
+	ReadsTwins, OwnTime bool
+}
+
+// Repairables returns the stored pipelines whose rows can be repaired.
+func (cat *Catalog) Repairables() (list []Repairable, err error) {
+	defs, _, err := cat.Settings.Pipelines()
+	for i := range defs {
+		t, invalid := cat.Compile(&defs[i])
+		if invalid != nil {
+			continue
+		}
+		plan, unfit := sql.RepairPlanOf(t.Plan)
+		if unfit != nil {
+			continue
+		}
+		r := Repairable{Definition: defs[i], Plan: plan, ReadsTwins: TwinUseOf(t.Plan).Columns}
+		r.OwnTime = slices.ContainsFunc(sql.Leaves(t.Plan), func(leaf *sql.Query) bool {
+			return leaf.FromDevices && leaf.Timestamp != nil && !leaf.TimedByMeasurement()
+		})
+		for _, q := range t.Topics {
+			if q.Source == cat.Topics.DeviceLog {
+				q.Source = sql.DevicesSource
+			}
+			r.Sources, r.Results = append(r.Sources, q.Source), append(r.Results, q.Into)
+		}
+		list = append(list, r)
+	}
+	return list, err
+}
+
+// BeyondRepair returns a warning for each pipeline that uses the readings of devices, but that no repair
+// can correct after a reread has replaced those readings.
+func (cat *Catalog) BeyondRepair() (warnings []string) {
+	defs, _, _ := cat.Settings.Pipelines() // the reread has reported the error
+	for i := range defs {
+		if t, err := cat.Compile(&defs[i]); err == nil {
+			warnings = append(warnings, beyondRepair(&defs[i], t.Plan)...)
+		}
+	}
+	return warnings
+}
+
+// beyondRepair returns the warning of BeyondRepair for one pipeline, or nil.
+func beyondRepair(d *pipelines.Definition, queries []*sql.Query) []string {
+	fromDevices := slices.ContainsFunc(sql.Leaves(queries), func(leaf *sql.Query) bool { return leaf.FromDevices })
+	if _, unfit := sql.RepairPlanOf(queries); unfit == nil || !fromDevices || d.Format != pipeline.JSON {
+		return nil
+	}
+	warning := fmt.Sprintf("pipeline %s cannot be repaired, so it keeps any rows that it has computed from the old readings", d.Name)
+	if len(d.Actors.Map()) > 0 {
+		warning += fmt.Sprintf("; its actors also keep their state, which you can correct with 'gemello pipeline state %s --set FILE'", d.Name)
+	}
+	return []string{warning}
+}

@@ -1,0 +1,2 @@
+// Package change creates, edits, resumes and deletes pipelines.
+package change

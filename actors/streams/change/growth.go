@@ -1,0 +1,35 @@
+package change
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/gemello/gemello/actors/settings"
+)
+
+// CheckGrowth returns why a pipeline would not stay exact if a topic with a number of partitions gained
+// more, or "".
+func (ed *Editor) CheckGrowth(ctx context.Context, topic string, partitions int32) (refusal string, err error) {
+	defs, _, err := ed.Settings.Pipelines()
+	for _, d := range defs {
+		if !ed.catalog.Reads(&d, topic) {
+			continue
+		}
+		c, course := pending{def: d}, ed.Settings.Course(d.Name)
+		if err := ed.studyStored(ctx, &c); err != nil {
+			return "", err
+		}
+		switch {
+		case !ed.Settings.Has(settings.SnapshotsReady):
+			return fmt.Sprintf("pipeline %s reads it; finish the upgrade of all nodes first", d.Name), nil
+		case ed.catalog.NeedsOnePartition(&d, topic):
+			return fmt.Sprintf("pipeline %s cannot merge several partitions while it accepts late records; change on_late and on_out_of_order first", d.Name), nil
+		case ed.growth.CannotRegroup(&d, topic):
+			return fmt.Sprintf("pipeline %s accepts late records with TIMESTAMP BY … OVER, and would split the keys that move; change on_late and on_out_of_order first", d.Name), nil
+		case c.expired && ed.growth.Affects(d, topic, partitions) && (c.behind || !ed.growth.GrowsInPlace(&course, d, topic, partitions)):
+			return fmt.Sprintf("pipeline %s would split the keys that move, since retention has deleted the records of its state; "+
+				"raise the retention, and wait until the topic has all records of the open windows", d.Name), nil
+		}
+	}
+	return "", err
+}

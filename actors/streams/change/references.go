@@ -1,0 +1,92 @@
+package change
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/actors/references"
+	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/actors/streams/catalog"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/resource"
+	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/windows"
+)
+
+// takeUploads removes the rows from definitions, and returns the data to store. A topic is read now, so that a new
+// pipeline does not start with a cold table.
+func (ed *Editor) takeUploads(ctx context.Context, a device.Audit, defs []pipelines.Definition) ([]references.Upload, error) {
+	var uploads []references.Upload
+	for i := range defs {
+		d := &defs[i]
+		if err := ed.catalog.CheckReferences(d); err != nil {
+			return nil, err
+		}
+		for _, r := range d.References.List() {
+			if d.RegistryOf(r) != "" && resource.RequestOf(ctx).DryRun {
+				continue // reading the topic would store its schemas
+			}
+			if r.Topic != "" && ed.catalog.StoredVersion(d, r) == nil {
+				var err error
+				if r.Rows, err = ed.catalog.ReadReferenceTopic(ctx, d, r); err != nil && !errors.Is(err, eventlog.ErrNoTopic) && !errors.Is(err, references.ErrSchema) {
+					return nil, err
+				}
+				r.Loaded = err == nil // the pipeline waits for a topic that is missing, or for a registry that is down
+			}
+			if r.Loaded {
+				uploads = append(uploads, references.Upload{
+					Key: pipeline.ReferenceKey(d.Name, r.Name), File: r.File, Topic: r.Topic, Registry: d.RegistryOf(r), Rows: r.Rows,
+					Configured:   a.Actor == ConfigurationActor && r.Topic == "",
+					FormerDigest: r.FormerDigest, KeepsFormer: d.Rules.OrNewest() < windows.Rules4,
+				})
+			}
+		}
+		for _, w := range d.References.Warnings() {
+			ed.Group.Logger.Warn("a file of reference data may not be read as you intended", "pipeline", d.Name, "warning", w)
+		}
+		*d = catalog.WithoutRows(*d)
+	}
+	return uploads, nil
+}
+
+// SetReference replaces the data of a reference. It returns when all partitions have switched to the
+// data, or reports that some have not confirmed that in time; those switch when they can.
+func (ed *Editor) SetReference(ctx context.Context, a device.Audit, name, reference, file string, rows pipeline.Rows) (confirmed bool, err error) {
+	if err := ed.Settings.CatchUp(ctx); err != nil { // the pipeline may just have been applied on another node
+		return false, err
+	}
+	s, err := ed.catalog.Reference(name, reference)
+	if err != nil {
+		return false, err
+	}
+	if s.Topic != "" {
+		return false, fmt.Errorf("%w: the reference data '%s' follows the topic %s and cannot be replaced directly; write to that topic, or apply the pipeline with a file instead", device.ErrArgument, s.Name, s.Topic)
+	}
+	resource.RequestOf(ctx).Effect(resource.Pipeline.Named(name)).SurvivesRestart = true
+	uploads := []references.Upload{{Key: pipeline.ReferenceKey(name, s.Name), File: file, Rows: rows}}
+	err = ed.Tables.PutWith(ctx, &a, uploads, func(values map[string][]byte, digests map[string]string) ([]settings.Entry, error) {
+		d, err := ed.catalog.DefinitionOf(name)
+		if err != nil {
+			return nil, err
+		}
+		_, origin, err := ed.admit(ctx, values, d, digests)
+		return origin, err
+	})
+	if err != nil || resource.RequestOf(ctx).DryRun {
+		return false, err
+	}
+	d, err := ed.catalog.DefinitionOf(name)
+	if err != nil {
+		return false, err
+	}
+	version := ed.Settings.Version()
+	for _, late := range ed.runner.AwaitSwitch(ctx, []pipelines.Definition{d}, version) {
+		if late {
+			return false, nil
+		}
+	}
+	return true, nil
+}

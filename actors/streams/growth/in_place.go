@@ -1,0 +1,62 @@
+package growth
+
+import (
+	"slices"
+
+	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/actors/streams/reach"
+	"github.com/gemello/gemello/persistence/recovery"
+	"github.com/gemello/gemello/sql"
+)
+
+// A tumbling window has the same ID and the same state whether it writes rows or sends partials. So when
+// its source gains partitions, its run simply goes on with the plan that shuffles, and needs no old input.
+// At the end of a window, the shuffle topic merges the parts of a key that has moved.
+//
+// A hopping window cannot do that: it keeps slices that a sender would have sent already, and a replay
+// would drop those slices. Other operators have no partials at all.
+
+// GrowsInPlace reports whether all runs of a course can keep their state when a topic gains partitions.
+func (pl *Planner) GrowsInPlace(course *settings.Course, stored pipelines.Definition, topic string, before int32) bool {
+	starting := course.Deciding != 0 || (course.Current.Starts != nil && !course.Current.Begun)
+	single := slices.ContainsFunc(course.Previous, func(r settings.Run) bool { return len(r.Single) > 0 })
+	if starting || single || !pl.Settings.Has(settings.SnapshotsReady) {
+		return false
+	}
+	for _, d := range course.Runs(stored) {
+		old, err := pl.catalog.PlanFor(&d, before == 1)
+		if err != nil {
+			return false
+		}
+		d.Regroup, d.RegroupOver = true, true
+		t, err := pl.catalog.Compile(&d)
+		// The cores of another source do not restart, and so would keep their plan.
+		if err != nil || !slices.Equal(t.SourceTopics(), []string{topic}) {
+			return false
+		}
+		keepsState := func(a, b *sql.Query) bool {
+			return slices.EqualFunc(a.Nodes(), b.Nodes(), samePlace) || (reach.TumblesOverRecords(a) && !acceptsLate(&d))
+		}
+		if !slices.EqualFunc(old, t.MergingPlan, keepsState) {
+			return false
+		}
+	}
+	return true
+}
+
+func samePlace(a, b *sql.Query) bool { return a.TwoStages == b.TwoStages && a.Exchange == b.Exchange }
+
+// isSteady reports false if a pipeline is in a lane, or in the middle of a step, in any of the checkpoints.
+// Its plan cannot change then: a repeated step must give the same output.
+func isSteady(checkpoints []*recovery.Checkpoint, name string) bool {
+	for _, cp := range checkpoints {
+		for i := range cp.Pipelines {
+			at := &cp.Pipelines[i]
+			if pipelines.NameOf(at.ID) == name && (at.Lane.Behind || at.Written.Outputs > 0) {
+				return false
+			}
+		}
+	}
+	return true
+}

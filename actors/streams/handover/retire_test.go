@@ -1,0 +1,32 @@
+package handover
+
+import (
+	"testing"
+	"time"
+
+	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/persistence/recovery"
+	"github.com/gemello/gemello/windows"
+)
+
+func TestRegroupingEndsWhenNoWindowHasMovedKeys(t *testing.T) {
+	d := pipelines.Definition{Name: "p", Early: windows.Minute, Query: "SELECT COUNT(*) AS n INTO o FROM s GROUP BY deviceId, Tumbling(hour, 1)"}
+	queries, err := pipelines.Compile(&d, true)
+	if err != nil {
+		t.Fatal(err)
+	}
+	grown := time.Date(2026, 1, 1, 0, 55, 0, 0, time.UTC)
+	course := settings.Course{Current: settings.Run{Number: 1, Regroups: true}, Switched: grown}
+	now := grown
+	for course.Deciding == 0 && now.Day() == 1 {
+		now = now.Add(time.Minute)
+		cp := &recovery.Checkpoint{Pipelines: []recovery.PipelineClock{{ID: "p@1", Watermark: int64(windows.TickOf(now))}}}
+		endRegrouping(&course, &d, queries, []streams.CommittedCore{{Checkpoint: cp}}, now, 2)
+	}
+	// Keys may move until 01:05, so the window up to 02:00 is the last that needs the shuffle.
+	if now.Sub(grown) != 65*time.Minute || course.Current.Regroups || !course.Runs(d)[0].Regroup {
+		t.Errorf("at %s, the course is %+v", now, course)
+	}
+}

@@ -1,0 +1,73 @@
+package reach
+
+import (
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/windows"
+)
+
+// OldestNeeded returns the time after which records can affect the rows that are later than after.
+func OldestNeeded(queries []*sql.Query, after windows.Tick) windows.Tick {
+	if after <= windows.MinTick {
+		return windows.MinTick
+	}
+	oldest := after
+	for _, q := range queries {
+		first := after
+		if w := q.FixedWindow(); w != nil {
+			first = w.EndFrom(after + 1)
+		}
+		oldest = min(oldest, first-q.Lookback()-q.Within())
+	}
+	return max(oldest, windows.MinTick)
+}
+
+// FirstInput returns the time of the oldest record that can affect the rows of the queries after a time.
+// Unlike oldestNeeded, it follows the calendar exactly. A margin would delay a switch by a whole window.
+func FirstInput(queries []*sql.Query, after windows.Tick) windows.Tick {
+	if after <= windows.MinTick {
+		return windows.MinTick
+	}
+	first := after + 1
+	var visit func(q *sql.Query, from windows.Tick)
+	visit = func(q *sql.Query, from windows.Tick) {
+		switch w := q.FixedWindow(); {
+		case q.Actor() != nil: // it gets no row twice
+			from = after + 1
+		case w != nil:
+			hold, _ := q.Operator.(sql.Hold)
+			from = w.Start(w.EndFrom(from)) - hold.Valid
+			if !w.StartInclusive {
+				from++
+			}
+		default:
+			from -= q.Reach()
+		}
+		first = min(first, from-q.Within())
+		for _, in := range q.Reads() {
+			for _, part := range in.Query.Parts() {
+				visit(part, from)
+			}
+		}
+	}
+	for _, q := range queries {
+		visit(q, after+1)
+	}
+	return max(first, windows.MinTick)
+}
+
+func LongestLookback(queries []*sql.Query) (longest windows.Tick) {
+	for _, q := range queries {
+		longest = max(longest, q.Lookback()+q.Within())
+	}
+	return longest
+}
+
+func LongestGrace(queries []*sql.Query) (longest windows.Tick) {
+	for _, q := range queries {
+		longest = max(longest, q.Grace)
+	}
+	return longest
+}
+
+// ClockSlack is by how much the clocks of the log and the node may differ.
+const ClockSlack = 10 * windows.Second
