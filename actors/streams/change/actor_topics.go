@@ -48,7 +48,7 @@ func (ed *Editor) assignActors(d *pipelines.Definition, restart bool) (missing [
 		remedy = "to start without state, give the module another name"
 	}
 	if name := missingActor(&stored, t.Plan); name != "" && !restart {
-		return nil, fmt.Errorf("pipeline %q: the query no longer has actor.%s, whose state would be deleted; %s%.0w", d.Name, name, remedy, pipelines.ErrDefinition)
+		return nil, needsRestart(d.Name, "the query no longer has actor."+name+", whose state would be deleted", remedy)
 	}
 	before, _ := ed.catalog.Compile(&stored) // a new pipeline has no queries
 	d.Actors = ""
@@ -62,8 +62,7 @@ func (ed *Editor) assignActors(d *pipelines.Definition, restart bool) (missing [
 			id = hex.EncodeToString(random[:])
 		} else if old, err := sql.FindActor(before.Plan, op.ID()); err == nil {
 			if reason := ed.movesKeys(&stored, d, old, node); reason != "" {
-				return nil, fmt.Errorf("pipeline %q: the state of %s cannot be kept, because %s; %s%.0w",
-					d.Name, op.Function, reason, remedy, pipelines.ErrDefinition)
+				return nil, needsRestart(d.Name, fmt.Sprintf("the state of %s cannot be kept, because %s", op.Function, reason), remedy)
 			}
 		}
 		ids[op.ID()] = id

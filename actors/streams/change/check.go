@@ -79,7 +79,9 @@ func (ed *Editor) Check(ctx context.Context, d pipelines.Definition) (Checked, e
 		sources, err := ed.runner.SourcesOf(&defs[i])
 		single := sources.HaveOnePartition()
 		c.KeepsWindows = err == nil && pipelines.KeepsWindows(&defs[i], &d, single)
-		c.Recomputes = ed.Settings.Has(settings.GraphsReady) && !pipelines.SameQueries(&defs[i], &d) && ed.canSwitch(&pending{def: d}, &defs[i])
+
+		edit := Facts{Stored: ed.versionOf(defs[i]), Next: ed.versionOf(d)}
+		c.Recomputes = ed.Settings.Has(settings.GraphsReady) && !pipelines.SameQueries(&defs[i], &d) && edit.canSwitch()
 		if c.Recomputes && reach.MovesRows(ed.catalog.Plan(&defs[i]), ed.catalog.Plan(&d)) {
 			c.Warnings = append(c.Warnings, pipeline.Warning{Kind: pipeline.SourceWarning, Message: reach.MovedRowsWarning})
 		}

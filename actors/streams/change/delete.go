@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/device"
@@ -62,4 +63,13 @@ func (ed *Editor) removePipeline(ctx context.Context, name string, a device.Audi
 	}
 	ed.runner.ForgetMetrics(name)
 	return nil
+}
+
+// deletionLosses names the data that is deleted together with a pipeline.
+func (ed *Editor) deletionLosses(d pipelines.Definition) []string {
+	losses := actorLosses(&d, &pipelines.Definition{})
+	if hasWindows(ed.catalog.Plan(&d)) {
+		losses = append(losses, "the open windows are dropped")
+	}
+	return append(losses, referenceLosses(&d, &pipelines.Definition{})...)
 }

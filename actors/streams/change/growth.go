@@ -15,8 +15,10 @@ func (ed *Editor) CheckGrowth(ctx context.Context, topic string, partitions int3
 		if !ed.catalog.Reads(&d, topic) {
 			continue
 		}
-		c, course := pending{def: d}, ed.Settings.Course(d.Name)
-		if err := ed.studyStored(ctx, &c); err != nil {
+
+		course := ed.Settings.Course(d.Name)
+		condition, _, err := ed.conditionOf(ctx, &d)
+		if err != nil {
 			return "", err
 		}
 		switch {
@@ -26,7 +28,7 @@ func (ed *Editor) CheckGrowth(ctx context.Context, topic string, partitions int3
 			return fmt.Sprintf("pipeline %s cannot merge several partitions while it accepts late records; change on_late and on_out_of_order first", d.Name), nil
 		case ed.growth.CannotRegroup(&d, topic):
 			return fmt.Sprintf("pipeline %s accepts late records with TIMESTAMP BY … OVER, and would split the keys that move; change on_late and on_out_of_order first", d.Name), nil
-		case c.expired && ed.growth.Affects(d, topic, partitions) && (c.behind || !ed.growth.GrowsInPlace(&course, d, topic, partitions)):
+		case condition.expired() && ed.growth.Affects(d, topic, partitions) && (condition.Behind || !ed.growth.GrowsInPlace(&course, d, topic, partitions)):
 			return fmt.Sprintf("pipeline %s would split the keys that move, since retention has deleted the records of its state; "+
 				"raise the retention, and wait until the topic has all records of the open windows", d.Name), nil
 		}

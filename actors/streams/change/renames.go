@@ -63,7 +63,7 @@ func (ed *Editor) renameWarnings(ctx context.Context, d *pipelines.Definition, c
 	before, after := ed.FieldsRead(&stored), ed.FieldsRead(d)
 	for _, source := range slices.Sorted(maps.Keys(after)) {
 		dropped, added := fieldsExcept(before[source], after[source]), fieldsExcept(after[source], before[source])
-		if len(dropped) == 0 || len(added) == 0 || !ed.hasWindows(&stored) {
+		if len(dropped) == 0 || len(added) == 0 || !hasWindows(ed.catalog.Plan(&stored)) {
 			continue
 		}
 		topic, remedy := source, "repair the topic's writer"

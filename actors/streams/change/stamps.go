@@ -120,19 +120,19 @@ func (ed *Editor) startsWithOldest(d *pipelines.Definition) bool {
 	})
 }
 
-// stampEntries makes steps 2 and 3. values are the settings of a transaction, and courses is what
-// courseEntries has returned.
-func (ed *Editor) stampEntries(c *pending, values map[string][]byte, courses []settings.Entry) ([]settings.Entry, error) {
+// stampEntries makes steps 2 and 3. values are the settings of a transaction, and next is
+// [Verdict.Course].
+func (ed *Editor) stampEntries(c *pending, values map[string][]byte, next *settings.Course) ([]settings.Entry, error) {
 	name, stored := c.def.Name, ed.catalog.Stored(c.def.Name)
 	t, _ := ed.catalog.Compile(&c.def) // a definition that does not compile has no queries
 	queries, stamps := t.Plan, settings.ParseStamps(values[settings.PipelineStamps+name])
-	if (stored == c.def && courses == nil) || (!reach.HasLabels(queries) && stamps.Newest == 0) {
+	if (stored == c.def && next == nil) || (!reach.HasLabels(queries) && stamps.Newest == 0) {
 		return nil, nil
 	}
 	before := ed.Settings.Course(name)
 	course := before
-	for _, e := range courses {
-		course, _ = settings.ParseCourse(name, e.Value) // courseEntries has just encoded it
+	if next != nil {
+		course = *next
 	}
 	if c.earlier != nil {
 		stamps.Written, stamps.Read, stamps.RowsAfter = c.earlier.written, c.earlier.read, c.earlier.rowsAfter
@@ -141,7 +141,7 @@ func (ed *Editor) stampEntries(c *pending, values map[string][]byte, courses []s
 	stamps.Advance(now)
 	old := stamps.Of(before.Current.Number)
 	missed := ed.missedBy(c, &course, stamps.Read)
-	if stored.Name == "" || (c.how.backfills() && courses != nil) {
+	if stored.Name == "" || (c.how.backfills() && next != nil) {
 		stamps.RowsAfter = firstRows(&c.def, queries, &course, now)
 	}
 	run := settings.StampedRun{Number: course.Current.Number}

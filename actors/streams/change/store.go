@@ -28,36 +28,19 @@ var errStateReplaced = fmt.Errorf("a pipeline was changed at the same time by an
 // retryEvery is the pause before an apply tries again.
 const retryEvery = 500 * time.Millisecond
 
+// keepPipelines stores definitions, all or none. It tries again for a while if another change is in the way.
 func (ed *Editor) keepPipelines(ctx context.Context, a device.Audit, how How, defs []pipelines.Definition) error {
 	for waited := retryEvery; ; waited += retryEvery {
 		err := ed.keepOnce(ctx, a, how, slices.Clone(defs))
-		if !errors.Is(err, errStateReplaced) && !errors.Is(err, errSwitching) || waited > streams.SwitchTimeout || !pause.For(ctx, retryEvery) {
+		temporary := errors.Is(err, errStateReplaced) || errors.Is(err, errSwitching)
+		if !temporary || waited > streams.SwitchTimeout || !pause.For(ctx, retryEvery) {
 			return err
 		}
 	}
 }
 
 func (ed *Editor) keepOnce(ctx context.Context, a device.Audit, how How, defs []pipelines.Definition) error {
-	dryRun := resource.RequestOf(ctx).DryRun
-	if !dryRun {
-		if err := ed.assignShuffles(ctx, defs); err != nil {
-			return err
-		}
-	}
-	var stateTopics []eventlog.TopicSpec
-	states := make([]pipeline.Names, len(defs))
-	for i := range defs {
-		states[i] = ed.catalog.Stored(defs[i].Name).Actors
-		missing, err := ed.assignActors(&defs[i], how.Restart)
-		if err != nil {
-			return err
-		}
-		stateTopics = append(stateTopics, missing...)
-	}
-	changes, err := ed.studyChanges(ctx, how, defs) // before anything is stored, because it may refuse
-	if err == nil && !dryRun {
-		err = ed.createActorTopics(ctx, stateTopics)
-	}
+	changes, err := ed.prepareChanges(ctx, how, defs)
 	if err != nil {
 		return err
 	}
@@ -65,85 +48,182 @@ func (ed *Editor) keepOnce(ctx context.Context, a device.Audit, how How, defs []
 	if err != nil {
 		return err
 	}
-	entries := make([]settings.Entry, len(defs))
-	overDevices := make([]bool, len(defs))
-	for i := range defs {
-		overDevices[i] = ed.catalog.Reads(&defs[i], ed.Topics.DeviceLog)
-	}
+
+	// The twin history must begin before the offsets at which the pipelines start.
 	done, err := ed.catalog.StartTwinHistory(ctx, defs)
 	if err != nil {
 		return err
 	}
 	defer done()
-	var ends []int64
-	if slices.Contains(overDevices, true) {
-		if ends, err = ed.catalog.DeviceLogEnds(ctx); err != nil {
-			return err
-		}
+	if err := ed.findStarts(ctx, changes); err != nil {
+		return err
 	}
 	for i := range changes {
 		ed.studyStamps(ctx, &changes[i])
 	}
-	unwritten := make([][]marks.Mark, len(defs))
+
+	var tx transaction
 	err = ed.Tables.PutWith(ctx, &a, uploads, func(values map[string][]byte, digests map[string]string) ([]settings.Entry, error) {
-		var starts []settings.Entry  // they come first: a node that sees a pipeline must see its start
-		var resumed []settings.Entry // they come last, so that the state of an actor is never unused
-		for i := range entries {
-			if err := ed.catalog.RefuseAlarmTopic(&defs[i]); err != nil { // the hub may have claimed it just now
+		tx = transaction{audit: a, values: values, digests: digests}
+		for i := range changes {
+			if err := ed.addChange(ctx, &tx, &changes[i], defs[i]); err != nil {
 				return nil, err
-			}
-			e := &entries[i]
-			if *e, err = ed.definitionEntry(&changes[i], defs[i], values); err != nil {
-				return nil, err
-			}
-			effect, origin, err := ed.admit(ctx, values, changes[i].def, digests)
-			if err != nil {
-				return nil, err
-			}
-			if ed.catalog.Stored(defs[i].Name).Actors != states[i] {
-				return nil, errStateReplaced
-			}
-			old, found := values[e.Key]
-			course, err := ed.courseEntries(&changes[i], values)
-			if err != nil {
-				return nil, err
-			}
-			stamps, err := ed.stampEntries(&changes[i], values, course)
-			if err != nil {
-				return nil, err
-			}
-			effect.Costs, effect.Losses = ed.editCosts(&changes[i])
-			if changes[i].switches {
-				effect.Warnings = changes[i].renames
-			}
-			starts = append(starts, slices.Concat(origin, stamps, course)...)
-			if key := settings.StoppedPipeline + defs[i].Name; values[key] != nil {
-				resumed = append(resumed, settings.Entry{Key: key})
-			}
-			if !found {
-				e.Audit = catalog.PipelineAudit("create", defs[i].Name, a)
-				missing, warnings := ed.absenceOf(&changes[i])
-				unwritten[i], effect.Warnings = missing, append(effect.Warnings, warnings...)
-			} else if !bytes.Equal(old, e.Value) || course != nil {
-				e.Audit = catalog.PipelineAudit("change", defs[i].Name, a)
-				starts = append(starts, ed.fieldEntries(&changes[i].def, values)...)
-			}
-			if overDevices[i] && e.Audit != nil && !ed.storedOverDevices(old) {
-				start, err := settings.PipelineStartEntry(defs[i].Name, ends)
-				if err != nil {
-					return nil, err
-				}
-				starts = append(starts, start)
 			}
 		}
-		return slices.Concat(starts, entries, resumed), nil
+		return slices.Concat(tx.starts, tx.definitions, tx.resumed), nil
 	})
+	if err != nil || resource.RequestOf(ctx).DryRun || len(tx.unwritten) == 0 {
+		return err
+	}
+
 	// The marks come last, because the leader drops those of an unknown pipeline.
-	if list := slices.Concat(unwritten...); err == nil && !dryRun && len(list) > 0 {
-		if err := ed.catalog.AppendMarks(ctx, list); err != nil {
-			return fmt.Errorf(`the pipeline is stored, but lacks the rows since its deletion; run "gemello pipeline repair": %w`, err)
+	if err := ed.catalog.AppendMarks(ctx, tx.unwritten); err != nil {
+		return fmt.Errorf(`the pipeline is stored, but lacks the rows since its deletion; run "gemello pipeline repair": %w`, err)
+	}
+	return nil
+}
+
+// prepareChanges gives definitions their shuffle topics and the state of their actors, and studies them.
+func (ed *Editor) prepareChanges(ctx context.Context, how How, defs []pipelines.Definition) (changes []pending, err error) {
+	dryRun := resource.RequestOf(ctx).DryRun
+	if !dryRun {
+		if err := ed.assignShuffles(ctx, defs); err != nil {
+			return nil, err
 		}
 	}
+
+	var stateTopics []eventlog.TopicSpec
+	storedActors := make([]pipeline.Names, len(defs))
+	for i := range defs {
+		storedActors[i] = ed.catalog.Stored(defs[i].Name).Actors
+		missing, err := ed.assignActors(&defs[i], how.Restart)
+		if err != nil {
+			return nil, err
+		}
+		stateTopics = append(stateTopics, missing...)
+	}
+
+	// A change may be refused here, so the topics of actors are created afterwards.
+	for i, d := range defs {
+		c, err := ed.study(ctx, how, d)
+		if err != nil {
+			return nil, err
+		}
+		c.actors = storedActors[i]
+		changes = append(changes, c)
+	}
+
+	if dryRun {
+		return changes, nil
+	}
+	return changes, ed.createActorTopics(ctx, stateTopics)
+}
+
+// findStarts gives the present end of the device log to the changes that read the devices.
+func (ed *Editor) findStarts(ctx context.Context, changes []pending) (err error) {
+	var ends []int64
+	for i := range changes {
+		if !ed.catalog.Reads(&changes[i].def, ed.Topics.DeviceLog) {
+			continue
+		}
+		if ends == nil {
+			if ends, err = ed.catalog.DeviceLogEnds(ctx); err != nil {
+				return err
+			}
+		}
+		changes[i].start = ends
+	}
+	return nil
+}
+
+// transaction collects what an apply writes.
+type transaction struct {
+	audit   device.Audit
+	values  map[string][]byte // the settings before the apply
+	digests map[string]string // of the uploaded reference data, by key
+
+	starts      []settings.Entry // they come first: a node that sees a pipeline must see its start
+	definitions []settings.Entry
+	resumed     []settings.Entry // they come last, so that the state of an actor is never unused
+	unwritten   []marks.Mark     // see absenceOf
+}
+
+// addChange judges the change of one pipeline again, and adds its settings to a transaction.
+func (ed *Editor) addChange(ctx context.Context, tx *transaction, c *pending, d pipelines.Definition) error {
+	if err := ed.catalog.RefuseAlarmTopic(&d); err != nil { // the hub may have claimed it just now
+		return err
+	}
+	definition, err := ed.definitionEntry(c, d, tx.values)
+	if err != nil {
+		return err
+	}
+	effect, origin, err := ed.admit(ctx, tx.values, c.def, tx.digests)
+	if err != nil {
+		return err
+	}
+	tx.starts = append(tx.starts, origin...)
+
+	stored := ed.catalog.Stored(d.Name)
+	if stored.Actors != c.actors {
+		return errStateReplaced
+	}
+	verdict, err := ed.judge(c, stored, tx.values[settings.PipelineCourse+d.Name])
+	if err != nil {
+		return err
+	}
+	if err := ed.addRuns(tx, c, verdict.Course); err != nil {
+		return err
+	}
+
+	effect.Costs, effect.Losses = verdict.Costs, verdict.Losses
+	if verdict.Action == Switch {
+		effect.Warnings = c.renames
+	}
+
+	// An unchanged definition is written too, but is not audited.
+	old, found := tx.values[definition.Key]
+	switch {
+	case !found:
+		definition.Audit = catalog.PipelineAudit("create", d.Name, tx.audit)
+		unwritten, warnings := ed.absenceOf(c)
+		tx.unwritten = append(tx.unwritten, unwritten...)
+		effect.Warnings = append(effect.Warnings, warnings...)
+	case !bytes.Equal(old, definition.Value) || verdict.Course != nil:
+		definition.Audit = catalog.PipelineAudit("change", d.Name, tx.audit)
+		tx.starts = append(tx.starts, ed.fieldEntries(&c.def, tx.values)...)
+	}
+	tx.definitions = append(tx.definitions, definition)
+
+	// A pipeline that already reads the devices continues at its position, so that no message falls between
+	// the old query and the new query.
+	beginsWithDevices := c.start != nil && !ed.catalog.Reads(&stored, ed.Topics.DeviceLog)
+	if beginsWithDevices && definition.Audit != nil {
+		start, err := settings.PipelineStartEntry(d.Name, c.start)
+		if err != nil {
+			return err
+		}
+		tx.starts = append(tx.starts, start)
+	}
+
+	if key := settings.StoppedPipeline + d.Name; tx.values[key] != nil {
+		tx.resumed = append(tx.resumed, settings.Entry{Key: key})
+	}
+	return nil
+}
+
+// addRuns adds the stamps of a pipeline to a transaction, and then its next course, which may be nil.
+func (ed *Editor) addRuns(tx *transaction, c *pending, course *settings.Course) error {
+	stamps, err := ed.stampEntries(c, tx.values, course)
+	if err != nil {
+		return err
+	}
+	tx.starts = append(tx.starts, stamps...)
+	if course == nil {
+		return nil
+	}
+
+	entry, err := course.Entry(c.def.Name)
+	tx.starts = append(tx.starts, entry)
 	return err
 }
 
@@ -169,12 +249,4 @@ func (ed *Editor) definitionEntry(c *pending, d pipelines.Definition, values map
 		e.Value, err = json.Marshal(&d)
 	}
 	return e, err
-}
-
-// storedOverDevices reports whether a stored definition, which may be nil, reads the devices. A
-// change of such a pipeline continues at its position, so that no message falls between the old
-// query and the new one.
-func (ed *Editor) storedOverDevices(value []byte) bool {
-	var d pipelines.Definition
-	return ed.Settings.ParsePipeline(value, &d) == nil && ed.catalog.Reads(&d, ed.Topics.DeviceLog)
 }

@@ -56,7 +56,7 @@ func (pl *Planner) Entries(values map[string][]byte, name, topic string, before 
 	case !changes:
 	case isSteady(checkpoints, name) && pl.GrowsInPlace(&course, stored, topic, before):
 		for i := range course.Previous {
-			pl.Regroup(&course.Previous[i], *course.Previous[i].Definition, topic)
+			pl.regroup(&course.Previous[i], *course.Previous[i].Definition, topic)
 		}
 		course.Switched = pl.Group.Now()
 	default:
@@ -68,7 +68,7 @@ func (pl *Planner) Entries(values map[string][]byte, name, topic string, before 
 		}
 		course.Current.Grown = topic
 	}
-	pl.Regroup(&course.Current, stored, topic)
+	pl.regroup(&course.Current, stored, topic)
 	course.KeysMoved, course.Grew = nil, pl.Group.Now().UTC()
 	if course.Widths == nil {
 		course.Widths = map[string]settings.Width{}
@@ -100,9 +100,9 @@ func acceptsLate(d *pipelines.Definition) bool {
 	return d.OnLate == "accept" || d.OnOutOfOrder == "accept"
 }
 
-// Regroup makes step 3 for a run, if its definition relies on the partition key of a topic.
-func (pl *Planner) Regroup(run *settings.Run, d pipelines.Definition, topic string) {
-	if _, several, regrouped := pl.CountShuffles(d, topic); several != regrouped {
+// regroup makes step 3 for a run, if its definition relies on the partition key of a topic.
+func (pl *Planner) regroup(run *settings.Run, d pipelines.Definition, topic string) {
+	if pl.ReliesOnKey(d, topic) {
 		run.Regroups, run.RegroupsOver = true, pl.Settings.Has(settings.SnapshotsReady)
 	}
 }
@@ -132,4 +132,10 @@ func (pl *Planner) CountShuffles(d pipelines.Definition, topic string) (single, 
 		regrouping = t
 	}
 	return count(t.Plan), count(t.MergingPlan), count(regrouping.MergingPlan)
+}
+
+// ReliesOnKey reports whether a definition saves a shuffle because it groups by the partition key of a topic.
+func (pl *Planner) ReliesOnKey(d pipelines.Definition, topic string) bool {
+	_, several, regrouped := pl.CountShuffles(d, topic)
+	return several != regrouped
 }
