@@ -6,33 +6,27 @@ import (
 	"github.com/gemello/gemello/windows"
 )
 
-// Period is the times from From to To, both included.
-type Period struct{ From, To windows.Tick }
-
-var always = Period{windows.MinTick, windows.MaxTick}
-
-// IsAll reports whether the period has every time.
-func (p Period) IsAll() bool { return p.From <= always.From && p.To >= always.To }
-
-func (p Period) and(o Period) Period { return Period{max(p.From, o.From), min(p.To, o.To)} }
-func (p Period) or(o Period) Period  { return Period{min(p.From, o.From), max(p.To, o.To)} }
-
 // bounds has, for each clock, the period outside of which WHERE rejects all records. Unlike [Earliest],
 // which may be a guess, bounds must hold, because the other records are not read.
-type bounds [rangeClock + 1]Period
+type bounds [rangeClock + 1]windows.Span
 
-var unboundedTimes = bounds{always, always, always, always}
+var unboundedTimes = bounds{windows.AllTime(), windows.AllTime(), windows.AllTime(), windows.AllTime()}
 
-func (b bounds) combine(o bounds, f func(Period, Period) Period) bounds {
+func (b bounds) combine(o bounds, f func(windows.Span, windows.Span) windows.Span) bounds {
 	for i := range b {
 		b[i] = f(b[i], o[i])
 	}
 	return b
 }
 
+// outerBounds is [windows.Span.Join], except that the bounds of a contradictory condition count too.
+func outerBounds(a, b windows.Span) windows.Span {
+	return windows.Span{After: min(a.After, b.After), Until: max(a.Until, b.Until)}
+}
+
 // Bounds returns the arrival times and the times of measurement of all records that can pass the WHERE of
 // any of some leaves of a finite query, which must not be empty. For measured, see [Options.Measured].
-func Bounds(leaves []*Query, measured bool) (arrival, measurement Period) {
+func Bounds(leaves []*Query, measured bool) (arrival, measurement windows.Span) {
 	var all bounds
 	for i, leaf := range leaves {
 		b, clock := unboundedTimes, arrivalClock
@@ -42,10 +36,12 @@ func Bounds(leaves []*Query, measured bool) (arrival, measurement Period) {
 		if measured {
 			clock = measuredClock
 		}
-		if b[clock] = b[clock].and(b[rangeClock]); i == 0 {
+
+		b[clock] = b[clock].Common(b[rangeClock])
+		if i == 0 {
 			all = b
 		}
-		all = all.combine(b, Period.or)
+		all = all.combine(b, outerBounds)
 	}
 	return all[arrivalClock], all[measuredClock]
 }
@@ -60,16 +56,16 @@ func (t *timeConditions) boundsOf(x syntax.Expr, known map[syntax.Expr]bounds) b
 	switch x := x.(type) {
 	case *syntax.Between:
 		if !x.Not {
-			b = t.bounded(x.X, ">=", x.Lo).combine(t.bounded(x.X, "<=", x.Hi), Period.and)
+			b = t.bounded(x.X, ">=", x.Lo).combine(t.bounded(x.X, "<=", x.Hi), windows.Span.Common)
 		}
 	case *syntax.BinaryExpr:
 		switch x.Op {
 		case "AND":
-			b = t.boundsOf(x.X, known).combine(t.boundsOf(x.Y, known), Period.and)
+			b = t.boundsOf(x.X, known).combine(t.boundsOf(x.Y, known), windows.Span.Common)
 		case "OR":
-			b = t.boundsOf(x.X, known).combine(t.boundsOf(x.Y, known), Period.or)
+			b = t.boundsOf(x.X, known).combine(t.boundsOf(x.Y, known), outerBounds)
 		case "=", "<", "<=", ">", ">=":
-			b = t.bounded(x.X, x.Op, x.Y).combine(t.bounded(x.Y, mirrored[x.Op], x.X), Period.and)
+			b = t.bounded(x.X, x.Op, x.Y).combine(t.bounded(x.Y, mirrored[x.Op], x.X), windows.Span.Common)
 		}
 	}
 	known[x] = b
@@ -81,16 +77,20 @@ func (t *timeConditions) bounded(subject syntax.Expr, op string, bound syntax.Ex
 	b := unboundedTimes
 	source, early, late := t.unrounded(subject)
 	clock := t.clockOf(source)
+
 	// In a topic, a member of the payload takes the place of a built-in column.
-	if clock == noClock || clock != rangeClock && !t.c.q.FromDevices || clock == payloadClock {
+	mayBeMember := clock != rangeClock && !t.c.q.FromDevices
+	if clock == noClock || mayBeMember || clock == payloadClock {
 		return b
 	}
+
 	if at, ok := t.constantTime(bound); ok {
+		near := windows.Instant(at).Widen(late, early)
 		if op != "<" && op != "<=" {
-			b[clock].From = at - late
+			b[clock].After = near.After
 		}
 		if op != ">" && op != ">=" {
-			b[clock].To = at + early
+			b[clock].Until = near.Until
 		}
 	}
 	return b

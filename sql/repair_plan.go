@@ -127,12 +127,11 @@ func (p *RepairPlan) Affected(events windows.Span) windows.Span {
 }
 
 // Needs returns the event times of the records on which the rows with some ends depend.
-func (p *RepairPlan) Needs(first, last windows.Tick) (from, to windows.Tick) {
-	var all windows.Span
+func (p *RepairPlan) Needs(ends windows.Span) (all windows.Span) {
 	for _, q := range p.Outputs {
-		all = all.Join(q.neededFor(windows.Between(first, last)))
+		all = all.Join(q.neededFor(ends))
 	}
-	return all.First(), all.Last()
+	return all
 }
 
 // NextEnd returns the first end after t that a row can have. That is t+1 if an output groups the records

@@ -2,18 +2,6 @@ package sql
 
 import "github.com/gemello/gemello/windows"
 
-// Times is the range of a replay. It includes both bounds.
-type Times struct{ First, Last windows.Tick }
-
-// Span converts the range.
-func (t Times) Span() windows.Span { return windows.Between(t.First, t.Last) }
-
-// IsEmpty reports whether the range has no time.
-func (t Times) IsEmpty() bool { return t.First > t.Last }
-
-// Has reports whether a time is in the range.
-func (t Times) Has(at windows.Tick) bool { return t.Span().Has(at) }
-
 // Affected returns the times of the rows that records with some event times can change. The query must
 // belong to a [RepairPlan].
 func (q *Query) Affected(events windows.Span) windows.Span {

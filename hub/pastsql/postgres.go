@@ -96,7 +96,7 @@ func sourceOf(ctx context.Context, s Service, user users.User, name string) (str
 func HasStart(q *past.Query) bool {
 	return slices.ContainsFunc(sql.Leaves(q.Plans), func(leaf *sql.Query) bool {
 		arrival, measured := sql.Bounds([]*sql.Query{leaf}, true)
-		return arrival.From > 0 || measured.From > 0
+		return arrival.First() > 0 || measured.First() > 0
 	})
 }
 

@@ -29,7 +29,7 @@ func (q *Query) narrowFilter(source string, o *Options) history.Filter {
 	}
 	f := q.filter(source, &narrowed)
 	f.From, f.To = within(f.From, f.To, arrival)
-	if !o.Measured && !measured.IsAll() {
+	if !o.Measured && !measured.Covers(windows.AllTime()) {
 		from, to := within(0, all, measured)
 		wanted := MeasuredFilter(from, to)
 		f.From, f.Measured = min(max(f.From, wanted.From), f.To), wanted.Measured
@@ -41,12 +41,12 @@ func (q *Query) narrowFilter(source string, o *Options) history.Filter {
 }
 
 // within returns the part of the milliseconds [from, to) that can have times of a period.
-func within(from, to int64, p sql.Period) (int64, int64) {
-	if p.IsAll() {
+func within(from, to int64, p windows.Span) (int64, int64) {
+	if p.Covers(windows.AllTime()) {
 		return from, to
 	}
-	from = min(max(from, p.From.Millis()), to)
-	return from, max(min(to, p.To.Millis()+1), from)
+	from = min(max(from, p.First().Millis()), to)
+	return from, max(min(to, p.Last().Millis()+1), from)
 }
 
 // warnOfRange warns if a condition such as $time > now() - interval '7 days' asks for records before the range,

@@ -64,7 +64,7 @@ func CompilePipeline(d pipeline.Definition, schemas payload.Schemas) (*Pipeline,
 // Replay says which rows of a [Pipeline] are wanted, and where they go.
 type Replay struct {
 	// Ends are those of the rows' windows.
-	Ends sql.Times
+	Ends windows.Span
 	// Devices are in ascending order, or nil for all. They require [sql.RepairPlan.PerDevice].
 	Devices []string
 	// Twins is nil if no sender has a twin.
@@ -90,7 +90,7 @@ type Replay struct {
 type Doubt struct {
 	// Leaf has read the input, whose event time is among Times. Without a Leaf, the input is the row of any step.
 	Leaf  *sql.Query
-	Times sql.Times
+	Times windows.Span
 	// Device is empty if it is unknown. The text is valid only during the call.
 	Device string
 	// Reason can follow "because".
@@ -103,7 +103,7 @@ type Doubt struct {
 type replay struct {
 	Replay
 	definition *pipeline.Definition
-	events     sql.Times // that the wanted rows depend on
+	events     windows.Span // that the wanted rows depend on
 	twinAt     history.TwinAt
 	seed       uint64 // of the functions' random numbers
 
@@ -115,7 +115,7 @@ type replay struct {
 // workers, memory and disk may be set.
 func (p *Pipeline) Replay(ctx context.Context, o Options, wanted Replay) (Stats, error) {
 	r := &replay{Replay: wanted, definition: &p.definition, seed: execution.Seed(p.definition.Name, p.Queries[0].Source)}
-	r.events.First, r.events.Last = p.Plan.Needs(wanted.Ends.First, wanted.Ends.Last)
+	r.events = p.Plan.Needs(wanted.Ends)
 	if r.events.IsEmpty() {
 		return Stats{}, nil
 	}
@@ -134,7 +134,7 @@ func (p *Pipeline) Replay(ctx context.Context, o Options, wanted Replay) (Stats,
 		}
 	}
 	// This range only keeps HOLD from making rows after the last window.
-	o.From, o.To = windows.MinTick.Millis(), wanted.Ends.Last.Millis()+1
+	o.From, o.To = windows.MinTick.Millis(), wanted.Ends.Last().Millis()+1
 	o.replay, o.SkipDamaged = r, true // a damaged file is among the losses
 	o.setDefaults()
 	return p.query.runStage(ctx, o, stageInput{}, nil)
@@ -160,10 +160,10 @@ func (r *replay) filter(q *Query, source string) history.Filter {
 	}
 	switch {
 	case !slices.ContainsFunc(leaves, func(l *sql.Query) bool { return l.Timestamp != nil }):
-		f.To = r.events.Last.Millis() + 1
+		f.To = r.events.Last().Millis() + 1
 	case !slices.ContainsFunc(leaves, func(l *sql.Query) bool { return !l.TimedByMeasurement() }):
 		// The early policy can move a reading back into the range.
-		f.Measured = history.Period{From: r.events.First.Millis(), To: (r.events.Last + arrivalLead).Millis()}
+		f.Measured = history.Period{From: r.events.First().Millis(), To: (r.events.Last() + arrivalLead).Millis()}
 	}
 	return f
 }
@@ -177,7 +177,7 @@ func (r *replay) early() windows.Tick {
 }
 
 // firstArrival returns the time before which no record can have a wanted event time.
-func (r *replay) firstArrival() windows.Tick { return max(r.events.First-r.early(), 0) }
+func (r *replay) firstArrival() windows.Tick { return max(r.events.First()-r.early(), 0) }
 
 func (r *replay) doubt(d Doubt) {
 	r.doubting.Lock()

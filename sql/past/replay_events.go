@@ -76,7 +76,7 @@ func (l *leaf) replay() error {
 		}
 	}
 	w.at, e.counts = l.punctualTime()
-	if times := w.part.eventTimes; times != nil && w.at >= r.events.First {
+	if times := w.part.eventTimes; times != nil && w.at >= r.events.First() {
 		times.note(w.envelope.Enqueued.Millis()/hourMillis, w.at)
 	}
 	if !r.events.Has(w.at) {
@@ -84,7 +84,7 @@ func (l *leaf) replay() error {
 	}
 	l.env.Timestamp, e.leaf = w.at, l
 	if w.metadata.headers.Header(device.HeaderIncomplete) != nil {
-		at := sql.Times{First: w.at, Last: w.at}
+		at := windows.Instant(w.at)
 		r.doubt(Doubt{Leaf: l.q, Times: at, Device: l.env.Device(), Reason: incompleteInput, Lasting: e.labeled && e.label.Repaired})
 	}
 	if w.decoder.Unnamed() > e.unnamed {
@@ -159,10 +159,10 @@ func (w *worker) showTwin(at windows.Tick) error {
 func (w *worker) doubt(reason string) {
 	r := w.run.o.replay
 	if l := w.replayed.leaf; l != nil {
-		r.doubt(Doubt{Leaf: l.q, Times: sql.Times{First: w.at, Last: w.at}, Device: l.env.Device(), Reason: reason})
+		r.doubt(Doubt{Leaf: l.q, Times: windows.Instant(w.at), Device: l.env.Device(), Reason: reason})
 		return
 	}
-	possible := sql.Times{First: r.events.First, Last: w.envelope.Enqueued + r.early()}
+	possible := windows.Between(r.events.First(), w.envelope.Enqueued+r.early())
 	for _, l := range w.source.leaves {
 		r.doubt(Doubt{Leaf: l.q, Times: possible, Device: w.envelope.DeviceID, Reason: reason})
 	}
@@ -186,7 +186,7 @@ func (e *evaluator) callReplayed(c *sql.UserCall) (windows.Value, error) {
 	if e.doubtEvent != nil {
 		e.doubtEvent(failedFunction)
 	} else {
-		r.doubt(Doubt{Times: sql.Times{First: c.Clock, Last: c.Clock}, Reason: failedFunction})
+		r.doubt(Doubt{Times: windows.Instant(c.Clock), Reason: failedFunction})
 	}
 	return windows.Value{}, errors.New(failedFunction)
 }

@@ -31,7 +31,7 @@ func (r *run) open(source string, f history.Filter, measured history.Period) (s 
 	}
 	o.Windows = r.windowEnds(source, o.Windows)
 	if replay := r.o.replay; replay != nil && slices.Contains(replay.Followed, source) {
-		o.Windows.To = replay.events.Last.Millis() + 1
+		o.Windows.To = replay.events.Last().Millis() + 1
 	}
 	t, err := table.Open(r.ctx, r.o.Reader, source, f, o)
 	if err != nil {

@@ -34,7 +34,7 @@ func (o oldestByHour) note(hour int64, t windows.Tick) {
 }
 
 func (x *TimeIndex) serves(r *replay) bool {
-	return x.oldest != nil && x.definition == *r.definition && x.since <= r.events.First
+	return x.oldest != nil && x.definition == *r.definition && x.since <= r.events.First()
 }
 
 // selectParts drops the parts that the index rules out. If the index does not serve the replay, it prepares the
@@ -46,7 +46,7 @@ func (r *replay) selectParts(q *Query, parts []*part) []*part {
 		return parts
 	}
 	if x.serves(r) {
-		return slices.DeleteFunc(parts, func(p *part) bool { return indexed(p) && x.allAfter(p.info, r.events.Last) })
+		return slices.DeleteFunc(parts, func(p *part) bool { return indexed(p) && x.allAfter(p.info, r.events.Last()) })
 	}
 	for _, p := range parts {
 		if indexed(p) {
@@ -71,7 +71,7 @@ func (x *TimeIndex) allAfter(p history.PartInfo, t windows.Tick) bool {
 
 // fillIndex takes what the workers have noted, after they have read all parts in full.
 func (r *replay) fillIndex(parts []*part) {
-	x := TimeIndex{definition: *r.definition, since: r.events.First, oldest: oldestByHour{}}
+	x := TimeIndex{definition: *r.definition, since: r.events.First(), oldest: oldestByHour{}}
 	x.complete.From = r.firstArrival().Millis()
 	for _, p := range parts {
 		for hour, t := range p.eventTimes {

@@ -127,9 +127,9 @@ func (r *repair) noteDoubt(d past.Doubt) {
 		why.kind = incompleteSource
 	}
 	for _, out := range r.outputs {
-		ends := out.query.Affected(d.Times.Span())
+		ends := out.query.Affected(d.Times)
 		if d.Leaf == nil { // the row can be that of the last step
-			ends = ends.Join(d.Times.Span())
+			ends = ends.Join(d.Times)
 		} else if !slices.Contains(out.leaves, d.Leaf) {
 			continue
 		}

@@ -65,7 +65,7 @@ func TestThePlanNamesNoMoreThanIsNeeded(t *testing.T) {
 	if ends := plan.Affected(windows.Between(hour(24), hour(42))); ends != windows.Between(hour(24), hour(48)) {
 		t.Errorf("the affected ends are %v to %v", ends.First(), ends.Last())
 	}
-	if events := windows.Between(plan.Needs(hour(25), hour(71))); events != windows.Between(hour(18)+1, hour(48)) {
+	if events := plan.Needs(windows.Between(hour(25), hour(71))); events != windows.Between(hour(18)+1, hour(48)) {
 		t.Errorf("the needed times are %v to %v", events.First(), events.Last())
 	}
 	if next, reach := plan.NextEnd(hour(24)), plan.Reach(); next != hour(48) || reach != 30*windows.Hour {

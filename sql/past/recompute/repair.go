@@ -135,7 +135,7 @@ func (r *repair) compute() error {
 		}
 	}
 	stats, err := r.past.Replay(r.ctx, r.o.Past, past.Replay{
-		Ends: sql.Times{First: r.ends.First(), Last: r.ends.Last()}, Devices: r.piece.Devices, Twins: r.o.Twins, Followed: r.o.Followed, Index: r.o.Index,
+		Ends: r.ends, Devices: r.piece.Devices, Twins: r.o.Twins, Followed: r.o.Followed, Index: r.o.Index,
 		Row: r.addComputed, Doubt: r.noteDoubt, Loss: r.noteLoss, Remarks: &r.outcome.Remarks,
 	})
 	r.outcome.Records = stats.Records
