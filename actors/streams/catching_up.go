@@ -28,6 +28,7 @@ type Handover struct {
 	Pending bool         // the old query may have such rows left
 }
 
+// HandoverOf returns the switch of the newest edit in a course, or nil if there is no single switch time.
 func HandoverOf(course *settings.Course) *Handover {
 	run := &course.Current
 	if course.Switched.IsZero() || course.Deciding != 0 || run.After == nil || run.Inherits {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/partition/trial"
@@ -227,19 +226,21 @@ func (rn *Runner) ExplainChains(ctx context.Context, w *pipelines.Why, s *Status
 	if w.Closed || s.Definition.Rules.OrNewest() < windows.Rules5 {
 		return
 	}
+
+	explained := map[string]bool{} // by topic
 	for _, l := range rn.chains.Load().followedBy(&s.Definition, root.Parts()) {
-		if slices.Contains(pipeline.Texts(s.Warnings), rn.foreignWarning(&s.Definition, root.Parts(), l.leaf.Source)) {
+		clockDecides := slices.Contains(s.foreign, l.leaf.Source)
+		if clockDecides || explained[l.leaf.Source] {
 			continue
 		}
+		explained[l.leaf.Source] = true
+
 		name, writer := l.writer.def.Name, rn.PipelineStatus(ctx, l.writer.def, Reports{})
 		if writer.Cause != "" {
 			writer.State += " (" + writer.Cause + ")"
 		}
-		text := fmt.Sprintf("The pipeline waits for the pipeline %q, which writes topic %s and is %s. Run \"gemello pipeline why %s\" to see what that writer waits for.\n",
+		w.Text += fmt.Sprintf("The pipeline waits for the pipeline %q, which writes topic %s and is %s. Run \"gemello pipeline why %s\" to see what that writer waits for.\n",
 			name, l.leaf.Source, writer.State, name)
-		if !strings.Contains(w.Text, text) {
-			w.Text += text
-		}
 	}
 }
 

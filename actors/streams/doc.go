@@ -6,11 +6,22 @@
 // the same record.
 //
 // A pipeline that starts in the past, resumes or is edited is behind its cores for a while. Its
-// course in the settings says which runs it has and which rows each run writes: see backfill.go and
-// package handover here, and lanes.go in package pipelines.
+// course in the settings says which runs it has and which rows each run writes: see lanes.go in package pipelines.
 //
 // A pipeline that reads the windows of another pipeline follows that writer's progress: see chains.go.
 //
 // A pipeline that cannot run is listed with the reason, and does not affect other pipelines.
 // Running pipelines keep their open windows while the log is unreachable or a topic is missing.
+//
+// # Packages
+//
+// A [Runner] only runs pipelines and reports their status. The other jobs have their own packages. Each
+// of the following imports only those before it:
+//
+//   - reach computes how far queries reach in time, and metrics publishes statistics.
+//   - catalog knows the stored definitions, their plans and their topics.
+//   - growth plans for a source that has gained partitions.
+//   - This package runs the cores.
+//   - inspect makes dry runs and explanations, and handover lets a changed query take over.
+//   - change judges and stores what users apply.
 package streams

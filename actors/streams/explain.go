@@ -16,19 +16,16 @@ import (
 // pending row for the key, or else of the partition whose watermark is the smallest.
 func (rn *Runner) Explain(ctx context.Context, s *Status, q *sql.Query, subject *pipelines.Subject, key string, end windows.Tick) pipelines.Why {
 	name := s.Definition.Name
-	topic := q.Source
-	if q.FromDevices {
-		topic = rn.Topics.DeviceLog
-	}
+	topic := rn.catalog.SourceTopic(q)
 	if q.Shuffles() {
 		topic = rn.catalog.ShuffleOf(&s.Definition).Name
 	}
-	rn.mu.Lock()
-	src := rn.sources[topic]
-	rn.mu.Unlock()
+	src := rn.sourceOf(topic)
 	if src == nil {
 		return pipelines.Why{Pipeline: name, Text: fmt.Sprintf("The pipeline %q is not running: %s\n", name, s.Cause)}
 	}
+
+	// A key whose partition is known needs only one question.
 	first, count := int32(0), src.partitionsOf(name)
 	if p, ok := homeOf(q, key, int(count)); ok {
 		first, count = int32(p), 1
@@ -42,6 +39,7 @@ func (rn *Runner) Explain(ctx context.Context, s *Status, q *sql.Query, subject 
 		}
 		return askOwner[*explanation](ctx, rn, m.Partition, &m)
 	})
+
 	var found *pipelines.Why
 	var least windows.Tick
 	for i, r := range answers {
@@ -58,6 +56,7 @@ func (rn *Runner) Explain(ctx context.Context, s *Status, q *sql.Query, subject 
 			found.End, found.Mark = r.End, r.Mark
 		}
 	}
+
 	if found == nil {
 		return pipelines.Why{Pipeline: name, Text: "The pipeline is starting. Retry in a few seconds.\n"}
 	}
@@ -70,7 +69,7 @@ func (r *explanation) before(best *pipelines.Why, least windows.Tick) bool {
 	case r.Why.Pending != best.Pending:
 		return r.Why.Pending
 	case r.Why.Pending && r.End != best.End:
-		return best.End == 0 || r.End != 0 && r.End < best.End // a row that needs more input has no time
+		return best.End == 0 || (r.End != 0 && r.End < best.End) // a row that needs more input has no time
 	}
 	return r.Least < least
 }

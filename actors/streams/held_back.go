@@ -24,8 +24,8 @@ import (
 const (
 	maxHeldBack = 64 << 20
 
-	// stoppedToo follows the cause of the first suspension in the cause of the others. Checkpoints have
-	// this text, and nodes recognize such a suspension by it.
+	// stoppedToo follows the cause of the first suspension in the cause of the others. It is part of the
+	// checkpoint's format, in which nodes of all releases recognize such a suspension. Never reword it.
 	stoppedToo = " (the pipeline has stopped reading its other inputs and partitions too, because too many of their rows were waiting)"
 
 	heldBackTimeout = 2 * time.Second

@@ -10,7 +10,9 @@ import (
 )
 
 func TestTheOtherSideOfASuspendedJoinStopsAtTheLimit(t *testing.T) {
-	const cause, stopped = "f ran away", "f ran away" + stoppedToo
+	const cause = "f ran away"
+	// Released checkpoints have these words.
+	const stopped = cause + " (the pipeline has stopped reading its other inputs and partitions too, because too many of their rows were waiting)"
 	for name, c := range map[string]struct {
 		left, right, shuffle string // why the pipeline is suspended there
 		bytes                int64

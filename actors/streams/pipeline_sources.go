@@ -59,7 +59,7 @@ func (rn *Runner) SourcesOf(d *pipelines.Definition) (sources Sources, _ error) 
 	return sources, nil
 }
 
-// AwaitSources is sourcesOf after a bounded wait for the sources that are starting.
+// AwaitSources is SourcesOf after a bounded wait for the sources that are starting.
 func (rn *Runner) AwaitSources(ctx context.Context, d *pipelines.Definition) Sources {
 	ctx, cancel := context.WithTimeout(ctx, SwitchTimeout)
 	defer cancel()

@@ -13,7 +13,7 @@ import (
 	"github.com/gemello/gemello/sql/pipeline"
 )
 
-// SourceWarnings returns the result of Runner.Remarks as warnings.
+// SourceWarnings returns remarks about the sources of a pipeline as warnings.
 func SourceWarnings(remarks []string) (list []pipeline.Warning) {
 	for _, text := range remarks {
 		list = append(list, pipeline.Warning{Kind: pipeline.SourceWarning, Message: text})
@@ -99,7 +99,8 @@ func (rn *Runner) logWarnings(defs []pipelines.Definition, list []catalog.Prepar
 		if len(list[i].Warnings) == 0 {
 			continue
 		}
-		if logged[d] = true; rn.warned[d] {
+		logged[d] = true
+		if rn.warned[d] {
 			continue
 		}
 		for _, w := range list[i].Warnings {

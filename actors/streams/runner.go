@@ -2,7 +2,6 @@ package streams
 
 import (
 	"context"
-	"errors"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -100,95 +99,6 @@ func (rn *Runner) Close() {
 	rn.stopped = true
 	rn.mu.Unlock()
 }
-
-// Reconcile starts, changes and stops sources. A pipeline that can't run has its cause in
-// setupErrors and does not affect the others.
-func (rn *Runner) Reconcile(ctx context.Context) error {
-	runs, err := rn.Settings.PipelineRuns()
-	if err != nil {
-		return err
-	}
-	defs, version := runs.Definitions, runs.Version
-	if err := rn.followRules(); err != nil {
-		return err
-	}
-	setupErrors := map[string]string{}
-	wanted := map[string][]pipelines.Definition{}
-	running := rn.running()
-	rn.catalog.Retain(defs)
-	rn.findChains(runs)
-	there := map[string]bool{}   // topics of results
-	widths := map[string]int32{} // of sources
-	list := rn.catalog.Prepare(ctx, defs, false)
-	rn.keepUnmerged(ctx, runs, list)
-	rn.keepSinglePlans(runs, list)
-	rn.awaitReferences(defs, list)
-	rn.reconcileTwins(ctx, defs, list, version)
-	rn.logWarnings(defs, list)
-	rn.metrics.SetOutdated(rn.countOutdated(defs, list))
-	for i, p := range list {
-		d, topics := defs[i], p.Sources
-		for _, topic := range p.Results {
-			there[topic] = true
-		}
-		if p.Err != nil {
-			// Its open windows must not be dropped because the log does not
-			// answer, or because a topic is gone for now.
-			setupErrors[d.Name] = p.Err.Error()
-			old, ok := running[pipelines.RunOf(&d)]
-			if !ok || p.Unmergeable != nil && errors.Is(p.Err, p.Unmergeable) { // the source was created again with more partitions
-				continue
-			}
-			topics, d = old.topics, old.definition
-		}
-		for i, topic := range topics {
-			wanted[topic] = append(wanted[topic], d)
-			if p.Err == nil {
-				widths[topic] = p.Widths[i]
-			}
-		}
-	}
-	rn.metrics.Retain(wanted)
-	rn.mu.Lock()
-	rn.wanted, rn.setupErrors = wanted, setupErrors
-	var gone []*source
-	for topic, s := range rn.sources {
-		if wanted[topic] == nil {
-			gone = append(gone, s)
-			delete(rn.sources, topic)
-		}
-	}
-	rn.mu.Unlock()
-	for _, s := range gone {
-		// A last switch to no pipelines commits that they are gone.
-		s.plan.Store(&sourcePlan{version: version})
-		rn.Group.Retire(s.hosts())
-	}
-	if len(gone) > 0 || version != rn.reconciled.Load() {
-		rn.removeUnusedStores(defs)
-	}
-	rn.widen(widths)
-	stopped := rn.sendersToStop(ctx, runs.Courses)
-	for _, topic := range rn.startOrder(wanted) {
-		list := wanted[topic]
-		plan := &sourcePlan{
-			version: version, pipelines: list, references: rn.newestReferences(list), enriched: rn.catalog.Enriches(),
-			courses: runs.Courses, parks: rn.Settings.Has(settings.GraphsReady), stopped: stopped,
-		}
-		if err := rn.ensureSource(ctx, topic, plan, there); err != nil {
-			for _, d := range list {
-				rn.mu.Lock()
-				rn.setupErrors[d.Name] = err.Error()
-				rn.mu.Unlock()
-			}
-		}
-	}
-	rn.reconciled.Store(version)
-	return nil
-}
-
-// HasReconciled reports whether the sources of this node have been given a version of the settings.
-func (rn *Runner) HasReconciled(version uint64) bool { return rn.reconciled.Load() >= version }
 
 // ForgetMetrics drops the series of a deleted pipeline at once, before the next Reconcile would.
 func (rn *Runner) ForgetMetrics(name string) { rn.metrics.Forget(name) }

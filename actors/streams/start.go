@@ -28,7 +28,7 @@ import (
 // Over a topic, a new core begins with the oldest record, and a pipeline that joins a running core
 // begins at the position of that core.
 //
-// A pipeline that starts in the past (backfill.go) or takes over from an old query (package handover) has its
+// A pipeline that starts in the past (package change) or takes over from an old query (package handover) has its
 // starts in its course.
 
 // startOffset returns the first offset of a source's partition that a new pipeline may read.
@@ -72,7 +72,7 @@ func (rn *Runner) follows(c *pipelinesCore, p int32) uint64 {
 	return 0
 }
 
-// An apply waits for the cores no longer than switchTimeout, and asks them every switchPoll.
+// An apply waits for the cores no longer than SwitchTimeout, and asks them every SwitchPoll.
 const (
 	SwitchTimeout = 10 * time.Second
 	SwitchPoll    = 10 * time.Millisecond

@@ -1,7 +1,6 @@
 package streams
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,12 +8,11 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams/catalog"
-	"github.com/gemello/gemello/internal/fanout"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/remark"
 )
 
 // Status is a pipeline with its state in all processes.
@@ -36,6 +34,8 @@ type Status struct {
 	Backfilled bool      // the pipeline was started in the past
 
 	SnapshotBytes int64
+
+	foreign []string // the followed sources to which another producer has lately written
 }
 
 // ShufflePartitions returns how many partitions of the shuffle topic the pipeline runs on.
@@ -96,120 +96,75 @@ func (rn *Runner) Pipeline(ctx context.Context, name string) (Status, []*sql.Que
 	return Status{}, nil, fmt.Errorf("%w: %q", catalog.ErrNoPipeline, name)
 }
 
-// Reports are what cores said of their pipelines, by partition of a source. Each is asked
-// once.
-type Reports map[*source][]*report
-
-func (r Reports) of(ctx context.Context, rn *Runner, s *source) []*report {
-	if all := r[s]; all != nil {
-		return all
-	}
-	all, errs := fanout.Gather(int32(len(s.hosts())), func(p int32) (*report, error) {
-		return askOwner[*report](ctx, rn, p, &getReport{Source: s.topic, Partition: p})
-	})
-	for p, err := range errs {
-		if err != nil {
-			all[p] = &report{coreState: coreState{State: "running", Failed: err.Error()}}
-		}
-	}
-	r[s] = all
-	return all
-}
-
+// PipelineStatus returns the status of a definition. It asks only the cores whose reports are not in seen.
 func (rn *Runner) PipelineStatus(ctx context.Context, d pipelines.Definition, seen Reports) Status {
-	s := Status{Definition: d, State: "starting"}
 	t, err := rn.catalog.Compile(&d)
 	if err != nil {
-		s.State, s.Cause = "waiting", err.Error()
-		return s
+		return Status{Definition: d, State: "waiting", Cause: err.Error()}
 	}
-	s.Warnings, s.NewerRules = t.Warnings, rn.newerRules(&d, &t)
+
+	s := Status{Definition: d, Inputs: t.SourceTopics(), NewerRules: rn.newerRules(&d, &t)}
 	for _, q := range t.Topics {
-		if !slices.Contains(s.Sources, q.Source) {
-			s.Sources = append(s.Sources, q.Source)
-		}
 		if !slices.Contains(s.Into, q.Into) {
 			s.Into = append(s.Into, q.Into)
 		}
 	}
+
 	rn.mu.Lock()
-	s.Cause, s.Upgrade = rn.setupErrors[d.Name], rn.upgradeNotice
+	s.Cause = rn.setupErrors[d.Name]
+	s.Upgrade = rn.upgradeNotice
 	rn.mu.Unlock()
+
 	sources, _ := rn.SourcesOf(&d) // its topics are known
-	s.Inputs = slices.Clone(s.Sources)
+	s.Sources = slices.Clone(s.Inputs)
 	if sources.Merged {
 		s.Sources = append(s.Sources, t.Shuffle.Name)
 	}
+
 	course := rn.Settings.Course(d.Name)
-	s.Warnings = slices.Concat(s.Warnings, rn.stateWarnings(sources.running, d.Name), waitingEditWarnings(&course, &d), gapWarnings(&course, rn.Group.Now()), rn.ChainWarnings(&d, t.Plan))
-	s.Warnings = append(s.Warnings, rn.unmergedWarnings(&course, &d)...)
-	for _, r := range d.References.List() {
-		if problem := rn.Tables.Problem(pipeline.ReferenceKey(d.Name, r.Name)); problem != "" && r.Topic != "" {
-			s.Warnings = WithWarning(s.Warnings, "the reference "+r.Name+" may be incomplete or outdated: "+problem)
-		}
-	}
+	s.Warnings = rn.knownWarnings(&d, &t, &course, sources)
 	s.SnapshotBytes = snapshotBytes(sources.running, d.Name)
-	s.Handover, s.Backfilled = HandoverOf(&course), !course.Backfilled.IsZero()
+	s.Handover = HandoverOf(&course)
+	s.Backfilled = !course.Backfilled.IsZero()
 	if s.Cause != "" {
 		s.State = "waiting"
 		return s
 	}
-	var affected remark.Tally
-	running, cores, suspended, awaits, behind := 0, 0, "", "", false
+
+	sum := reportSum{status: &s, compiled: &t, course: &course}
 	for _, src := range sources.running {
-		all, used := seen.of(ctx, rn, src), int(src.partitionsOf(d.Name))
-		cores += used
-		for i, r := range all[:min(used, len(all))] {
-			skipped := r.Skipped[d.Name]
-			p := Partition{
-				Source: src.topic, Partition: int32(i), Merges: rn.catalog.IsShuffle(src.topic),
-				Start: r.Starts[d.Name], Position: r.Position, Lag: r.Lag + skipped.Current, Skipped: skipped,
-			}
-			p.Figures.Watermark, p.Figures.Arrival = windows.Unset, windows.Unset
-			switch f := slices.IndexFunc(r.Pipelines, func(f partition.PipelineFigures) bool { return f.Name == d.Name }); {
-			case r.Failed != "":
-				s.Cause = r.Failed
-			case r.State != "running":
-				if r.Cause != "" {
-					s.Cause = fmt.Sprintf("partition %d is %s: %s", i, r.State, r.Cause)
-				}
-			case f >= 0:
-				p.Figures = r.Pipelines[f]
-				affected.Merge(r.weekOf(d.Name))
-				running++
-			}
-			if r.Foreign {
-				s.Warnings = WithWarning(s.Warnings, rn.foreignWarning(&d, t.Plan, src.topic))
-			}
-			for topic, cause := range r.Refused {
-				if t.Writes(topic) {
-					suspended = cmp.Or(suspended, cause)
-				}
-			}
-			suspended, awaits = cmp.Or(suspended, r.Behind[d.Name].Suspended), cmp.Or(awaits, r.Awaits)
-			behind = s.noteProgress(&p, r, &course.Current) || behind
-			s.Partitions = append(s.Partitions, p)
-		}
+		sum.addSource(src, rn.catalog.IsShuffle(src.topic), seen.of(ctx, rn, src))
 	}
-	if len(affected.Counts) > 0 {
+	if len(sum.affected.Counts) > 0 {
 		queries, _ := rn.catalog.PlanFor(&d, !sources.Merged) // its topics are known
-		s.Affected = affected.WeekLines(windows.TickOf(rn.Group.Now()), pipelines.RemediesOf(&d, queries, rn.catalog.EnrichmentKeys()))
+		s.Affected = sum.affected.WeekLines(windows.TickOf(rn.Group.Now()), pipelines.RemediesOf(&d, queries, rn.catalog.EnrichmentKeys()))
 	}
 	s.showIdleWatermarks()
-	s.Warnings = append(s.Warnings, rn.emptyWriterWarnings(ctx, &s, t.Plan)...)
-	// Whoever waits for a new pipeline waits for all of its partitions.
-	switch {
-	case suspended != "":
-		s.State, s.Cause = "suspended", suspended
-	case awaits != "":
-		s.State, s.Cause = "waiting", "a record of the source needs a schema, and the pipeline continues when the hub gets that schema: "+awaits
-	case course.Deciding != 0:
-		s.State = StateSwitching
-	case sources.starting || cores == 0 || running < cores:
-	case behind:
-		s.State = StateCatchingUp
-	default:
-		s.State = "running"
+
+	for _, topic := range s.foreign {
+		s.Warnings = WithWarning(s.Warnings, rn.foreignWarning(&d, t.Plan, topic))
 	}
+	s.Warnings = append(s.Warnings, rn.emptyWriterWarnings(ctx, &s, t.Plan)...)
+
+	sum.setState(sources)
 	return s
+}
+
+// knownWarnings returns the warnings about a pipeline for which no core has to be asked.
+func (rn *Runner) knownWarnings(d *pipelines.Definition, t *catalog.Compiled, course *settings.Course, sources Sources) []pipeline.Warning {
+	list := slices.Concat(
+		t.Warnings,
+		rn.stateWarnings(sources.running, d.Name),
+		waitingEditWarnings(course, d),
+		gapWarnings(course, rn.Group.Now()),
+		rn.ChainWarnings(d, t.Plan),
+		rn.unmergedWarnings(course, d),
+	)
+
+	for _, r := range d.References.List() {
+		if problem := rn.Tables.Problem(pipeline.ReferenceKey(d.Name, r.Name)); problem != "" && r.Topic != "" {
+			list = WithWarning(list, "the reference "+r.Name+" may be incomplete or outdated: "+problem)
+		}
+	}
+	return list
 }
