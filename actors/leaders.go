@@ -1,20 +1,18 @@
 package actors
 
 import (
-	"context"
-
 	"github.com/gemello/gemello/actors/lead"
 	"github.com/gemello/gemello/cluster/peers"
 )
 
 // NewRoles returns the jobs that this node offers to lead. The node's [Reporter] must pass requests to
-// [lead.Roles.Answer].
+// [lead.Roles.Calls].
 func (n *Node) NewRoles() *lead.Roles {
 	o := lead.Options{Process: n.life, Node: n.options.Node, Now: n.now, Logger: n.logger}
 	switch {
 	case n.owners != nil:
 		o.View, o.Processes = n.leadView, n.processes
-		o.Ask = func(ctx context.Context, request []byte) ([]byte, error) { return n.AskOwnerForReport(ctx, 0, request) }
+		o.Ask = n.AskPartitionZero
 	case n.log.Remote(): // another process may adopt the hub
 		o.View = func() lead.View { return lead.View{Runs: n.Runs(0)} }
 	}

@@ -13,7 +13,7 @@ import (
 const reportTimeout = 2 * time.Second
 
 // A report contains data that each node keeps only in its own memory, such as its recent metrics.
-// This package carries requests and reports as bytes; the Reporter defines their content.
+// This package carries requests and reports as bytes; package nodecall gives them types.
 type (
 	getReport struct{ Request []byte }
 	report    struct{ Body []byte }
@@ -21,16 +21,6 @@ type (
 
 // Reporter creates this node's report for a request of another node.
 type Reporter func(request []byte) ([]byte, error)
-
-// After returns a Reporter that calls r only for the requests that first does not recognize.
-func (r Reporter) After(first func(request []byte) (answer []byte, ok bool, err error)) Reporter {
-	return func(request []byte) ([]byte, error) {
-		if answer, ok, err := first(request); ok {
-			return answer, err
-		}
-		return r(request)
-	}
-}
 
 var errNoReporter = errors.New("the node is still starting; try again in a few seconds")
 
@@ -67,10 +57,10 @@ func (n *Node) CollectReports(ctx context.Context, request []byte) (reports [][]
 	return reports, missing
 }
 
-// AskOwnerForReport sends a request to the node that owns a partition, which may be this node, and
+// AskPartitionZero sends a request to the node that owns partition 0, which may be this node, and
 // returns that node's report.
-func (n *Node) AskOwnerForReport(ctx context.Context, partition int32, request []byte) ([]byte, error) {
-	answer, err := n.AskOwner(ctx, partition, &getReport{request})
+func (n *Node) AskPartitionZero(ctx context.Context, request []byte) ([]byte, error) {
+	answer, err := n.AskOwner(ctx, 0, &getReport{request})
 	if err != nil {
 		return nil, err
 	}

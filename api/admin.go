@@ -27,6 +27,7 @@ import (
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/internal/connlimit"
+	"github.com/gemello/gemello/internal/nodecall"
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/internal/users"
 )
@@ -101,7 +102,7 @@ type AdminOptions struct {
 	Files        Files
 	Figures      Figures
 	Refusals     Refusals
-	Peers        Peers // nil: there are no other nodes
+	Peers        nodecall.Peers // nil: there are no other nodes
 	// AuditTopic is the device log, of which the audit trail is a view.
 	AuditTopic string
 	// Node is the name of this node.

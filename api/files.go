@@ -30,8 +30,6 @@ type Files interface {
 	// RotateFilesKey replaces the key of the hub's storage account on all nodes. The error wraps
 	// ErrConflict if the account is an external one.
 	RotateFilesKey(ctx context.Context, a device.Audit) error
-	// StorageReport returns what another node needs to check that both nodes share their files.
-	StorageReport() ([]byte, error)
 }
 
 // File is a file of a device.

@@ -48,8 +48,6 @@ func (f fakeFiles) FilesConnectionString(host string) (string, error) { return "
 
 func (f fakeFiles) RotateFilesKey(context.Context, device.Audit) error { return nil }
 
-func (f fakeFiles) StorageReport() ([]byte, error) { return nil, nil }
-
 func TestFilesOfDevicesOverTheAdminAPI(t *testing.T) {
 	files := fakeFiles{"d1/x/y.jpg": "picture", "d2/z": ""}
 	b := newAdminBench(t, func(o *AdminOptions) { o.Files = files })

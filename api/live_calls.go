@@ -85,7 +85,7 @@ func (a *Admin) followMetrics(ctx context.Context, names []string, scope string,
 	return f.putNews(ctx, statusEvery, func() (event, news []byte, err error) {
 		latest := a.o.Figures.Latest().Of(names)
 		if cluster {
-			latest.MissingNodes, err = mergeReports(ctx, a.o.Peers, reportRequest{Latest: names}, latest.merge)
+			latest.MissingNodes, err = mergeReports(ctx, a.o.Peers, latestCall, reportRequest{Latest: names}, latest.merge)
 		}
 		event = rest.Marshal(latest)
 		return event, event, err

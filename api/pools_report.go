@@ -66,7 +66,7 @@ func (a *Admin) listPools(ctx context.Context, c *rest.Call) error {
 	}
 	list := PoolList{Pools: a.ownPools()}
 	if cluster {
-		list.MissingNodes, err = mergeReports(ctx, a.o.Peers, reportRequest{Pools: true}, func(other []Pool) { list.Pools = append(list.Pools, other...) })
+		list.MissingNodes, err = mergeReports(ctx, a.o.Peers, poolsCall, reportRequest{Pools: true}, func(other []Pool) { list.Pools = append(list.Pools, other...) })
 		if err != nil {
 			return err
 		}

@@ -93,7 +93,7 @@ func (a *Admin) listRefusals(ctx context.Context, c *rest.Call) error {
 	list, missing := a.o.Refusals.Refusals(q.Get("device"), limit), []string(nil)
 	if cluster {
 		request := reportRequest{Refusals: &refusalsRequest{q.Get("device"), limit}}
-		missing, err = mergeReports(ctx, a.o.Peers, request, func(other []reportedRefusal) { list = appendReported(list, other) })
+		missing, err = mergeReports(ctx, a.o.Peers, refusalsCall, request, func(other []reportedRefusal) { list = appendReported(list, other) })
 		if err != nil {
 			return err
 		}

@@ -2,63 +2,55 @@ package api
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"time"
 
-	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/duration"
+	"github.com/gemello/gemello/internal/nodecall"
 )
 
 // Each node keeps its recent metrics and its rejected sign-ins in its own memory. A request with
-// scope=cluster gets those of all nodes: the node that receives it sends a reportRequest to the
-// others, which answer from Admin.Report, and merges their reports with its own data.
+// scope=cluster gets those of all nodes: the node that receives it calls the other nodes, and
+// merges their reports with its own data.
+var (
+	historyCall  = nodecall.Call[reportRequest, FiguresHistory]{Prefix: `{"history":{`, Plain: true}
+	latestCall   = nodecall.Call[reportRequest, LatestFigures]{Prefix: `{"latest":`, Plain: true}
+	refusalsCall = nodecall.Call[reportRequest, []reportedRefusal]{Prefix: `{"refusals":{`, Plain: true}
+	poolsCall    = nodecall.Call[reportRequest, []Pool]{Prefix: `{"pools":true`, Plain: true}
+)
 
-// Peers reaches the other nodes of the cluster.
-type Peers interface {
-	// CollectReports passes the request to Admin.Report on every other node. It returns the reports,
-	// and the names of the nodes that sent none.
-	CollectReports(ctx context.Context, request []byte) (reports [][]byte, missing []string)
-}
-
-// reportRequest selects the content of a report. Exactly one field is set.
+// reportRequest selects the content of a report. Each call sets only its own field.
 type reportRequest struct {
-	History     *FiguresRequest  `json:"history,omitempty"`
-	Latest      []string         `json:"latest,omitempty"` // names of series
-	Refusals    *refusalsRequest `json:"refusals,omitempty"`
-	FileStorage bool             `json:"fileStorage,omitempty"`
-	Pools       bool             `json:"pools,omitempty"`
+	History  *FiguresRequest  `json:"history,omitempty"`
+	Latest   []string         `json:"latest,omitempty"` // names of series
+	Refusals *refusalsRequest `json:"refusals,omitempty"`
+	Pools    bool             `json:"pools,omitempty"`
 }
-
-// FileStorageRequest returns the request that [Admin.Report] answers with [Files.StorageReport].
-func FileStorageRequest() []byte { return rest.Marshal(reportRequest{FileStorage: true}) }
 
 type refusalsRequest struct {
 	Device string `json:"device"`
 	Limit  int    `json:"limit"`
 }
 
-// Report answers a request that another node has passed to Peers.CollectReports.
-func (a *Admin) Report(request []byte) ([]byte, error) {
-	var r reportRequest
-	if err := json.Unmarshal(request, &r); err != nil {
-		return nil, fmt.Errorf("%w: cannot decode another node's request for a status report: %w", device.ErrArgument, err)
+// Calls returns the handlers with which this node reports to other nodes.
+func (a *Admin) Calls() nodecall.Router {
+	calls := nodecall.Router{poolsCall.Handle(func(reportRequest) ([]Pool, error) { return a.ownPools(), nil })}
+
+	if figures := a.o.Figures; figures != nil {
+		calls = append(calls,
+			historyCall.Handle(func(r reportRequest) (FiguresHistory, error) { return figures.History(*r.History), nil }),
+			latestCall.Handle(func(r reportRequest) (LatestFigures, error) { return figures.Latest().Of(r.Latest), nil }),
+		)
 	}
-	switch {
-	case r.History != nil && a.o.Figures != nil:
-		return rest.Marshal(a.o.Figures.History(*r.History)), nil
-	case r.Latest != nil && a.o.Figures != nil:
-		return rest.Marshal(a.o.Figures.Latest().Of(r.Latest)), nil
-	case r.Refusals != nil && a.o.Refusals != nil:
-		return rest.Marshal(reportRefusals(a.o.Refusals.Refusals(r.Refusals.Device, r.Refusals.Limit))), nil
-	case r.Pools:
-		return rest.Marshal(a.ownPools()), nil
-	case r.FileStorage && a.o.Files != nil:
-		return a.o.Files.StorageReport()
+
+	if a.o.Refusals != nil {
+		calls = append(calls, refusalsCall.Handle(func(r reportRequest) ([]reportedRefusal, error) {
+			return reportRefusals(a.o.Refusals.Refusals(r.Refusals.Device, r.Refusals.Limit)), nil
+		}))
 	}
-	return nil, fmt.Errorf("%w: this node cannot produce the requested kind of status report", rest.ErrNotYet)
+	return calls
 }
 
 // isClusterScope reports whether the value of a scope parameter selects all nodes.
@@ -69,18 +61,15 @@ func isClusterScope(scope string) (bool, error) {
 	return scope == "cluster", nil
 }
 
-// mergeReports decodes the report of each other node and passes it to merge. It returns the names
-// of the nodes that sent no report.
-func mergeReports[T any](ctx context.Context, peers Peers, r reportRequest, merge func(T)) ([]string, error) {
-	if peers == nil {
-		return nil, nil
+// mergeReports passes the report of each other node to merge. It returns the names of the nodes that sent
+// no report.
+func mergeReports[T any](ctx context.Context, peers nodecall.Peers, call nodecall.Call[reportRequest, T], r reportRequest, merge func(T)) ([]string, error) {
+	reports, missing, err := call.AskAll(ctx, peers, r)
+	if err != nil {
+		return nil, fmt.Errorf("cannot decode the status report from another node: %w", err)
 	}
-	reports, missing := peers.CollectReports(ctx, rest.Marshal(r))
-	for _, body := range reports {
-		var report T
-		if err := json.Unmarshal(body, &report); err != nil {
-			return nil, fmt.Errorf("cannot decode the status report from another node: %w", err)
-		}
+
+	for _, report := range reports {
 		merge(report)
 	}
 	return missing, nil
@@ -149,6 +138,6 @@ func (a *Admin) addOtherHistories(ctx context.Context, r FiguresRequest, h *Figu
 	if r.Step, err = duration.Parse(h.Step); err != nil { // all nodes must use the step that this one chose
 		return err
 	}
-	h.MissingNodes, err = mergeReports(ctx, a.o.Peers, reportRequest{History: &r}, func(other FiguresHistory) { h.merge(other, r.Step) })
+	h.MissingNodes, err = mergeReports(ctx, a.o.Peers, historyCall, reportRequest{History: &r}, func(other FiguresHistory) { h.merge(other, r.Step) })
 	return err
 }

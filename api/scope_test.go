@@ -26,7 +26,7 @@ type onePeer struct {
 }
 
 func (p onePeer) CollectReports(_ context.Context, request []byte) ([][]byte, []string) {
-	report, err := p.other.Report(request)
+	report, err := p.other.Calls().Answer(request)
 	if err != nil {
 		p.t.Error(err)
 	}

@@ -23,6 +23,7 @@ import (
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/amqp"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
+	"github.com/gemello/gemello/internal/nodecall"
 	"github.com/gemello/gemello/persistence/history"
 )
 
@@ -97,9 +98,8 @@ type Hooks struct {
 
 	// Health returns the feature's components of the node's health.
 	Health func() []api.Component
-	// Reporter returns a function that answers the feature's requests from other nodes
-	// ([actors.Node.CollectReports]), and passes all other requests to next.
-	Reporter func(next actors.Reporter) actors.Reporter
+	// Calls answer the feature's requests from other nodes.
+	Calls nodecall.Router
 	// Resources lists the feature's kinds of resources, for folders and for the graph of who reads what.
 	Resources []resource.Source
 	// TopicReaders lists the feature's readers of a topic. Deleting such a topic requires --force.

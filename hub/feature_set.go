@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/access"
 	"github.com/gemello/gemello/api/pipelineapi"
@@ -15,6 +14,7 @@ import (
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/amqp"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
+	"github.com/gemello/gemello/internal/nodecall"
 )
 
 // featureSet has the hooks of a node's open features, in the order of [Options.Features]. Each method
@@ -196,13 +196,11 @@ func (s featureSet) health() (list []api.Component) {
 	return list
 }
 
-func (s featureSet) reporter(r actors.Reporter) actors.Reporter {
+func (s featureSet) calls() (all nodecall.Router) {
 	for _, h := range s {
-		if h.Reporter != nil {
-			r = h.Reporter(r)
-		}
+		all = append(all, h.Calls...)
 	}
-	return r
+	return all
 }
 
 func (s featureSet) topicReaders(ctx context.Context, topic string) (list []topicapi.Reader) {

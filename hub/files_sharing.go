@@ -8,11 +8,19 @@ import (
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/internal/nodecall"
 	"github.com/gemello/gemello/persistence/files/sharing"
 )
 
 // rejectedUploadShown is how long a rejected upload keeps the uploads component degraded.
 const rejectedUploadShown = time.Hour
+
+// storageCall asks another node for its marker in files.dir.
+var storageCall = nodecall.Call[storageRequest, sharing.Report]{Prefix: `{"fileStorage":true`}
+
+type storageRequest struct {
+	FileStorage bool `json:"fileStorage"`
+}
 
 // sharingOptions connect the check for shared file storage to the cluster.
 func (n *nodeServers) sharingOptions() sharing.Options {
@@ -21,8 +29,8 @@ func (n *nodeServers) sharingOptions() sharing.Options {
 		return o
 	}
 	o.Peers = func() []sharing.Peer { return sharingPeers(n.node.Outlook()) }
-	o.Ask = func(ctx context.Context) [][]byte {
-		reports, _ := n.node.CollectReports(ctx, api.FileStorageRequest())
+	o.Ask = func(ctx context.Context) []sharing.Report {
+		reports, _, _ := storageCall.AskAll(ctx, n.node, storageRequest{FileStorage: true}) // a node without a readable report keeps its last result
 		return reports
 	}
 	return o
@@ -48,8 +56,10 @@ func sharingPeers(o actors.Outlook) []sharing.Peer {
 	return peers
 }
 
-// StorageReport implements api.Files.
-func (a filesAdapter) StorageReport() ([]byte, error) { return a.files.SharingReport() }
+// reportStorage answers storageCall.
+func (n *nodeServers) reportStorage(storageRequest) (sharing.Report, error) {
+	return n.files.SharingReport()
+}
 
 // uploadsComponents reports a cluster whose nodes do not share their files. Many clusters never use
 // uploads, so a missing files.dir degrades the node only after a client has tried to upload. A

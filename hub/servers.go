@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/lead"
+	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/resourceapi"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/device/ipfilter"
@@ -24,6 +25,7 @@ import (
 	"github.com/gemello/gemello/hub/setback"
 	"github.com/gemello/gemello/hub/topicadmin"
 	"github.com/gemello/gemello/hub/transfer"
+	"github.com/gemello/gemello/internal/nodecall"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/files"
 )
@@ -113,7 +115,9 @@ func (n *nodeServers) serve(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	n.node.SetReporter(n.features.reporter(admin.Report).After(n.leading.Answer))
+	if err := n.answerCalls(admin); err != nil {
+		return err
+	}
 	var g actor.Group
 	n.addBackground(&g, s, in, admin)
 	n.addDeviceListeners(&g, s, in)
@@ -144,4 +148,18 @@ func (n *nodeServers) resign(ctx context.Context) {
 	if err := n.node.Resign(ctx); err != nil {
 		n.Env.Logger.Warn("cannot record that this node is shutting down cleanly; other nodes will report it as gone", "err", err, "next", clusterwatch.ForgetAdvice(n.Env.Node))
 	}
+}
+
+// answerCalls makes the node answer the calls of other nodes.
+func (n *nodeServers) answerCalls(admin *api.Admin) error {
+	router := nodecall.Router{storageCall.Handle(n.reportStorage)}
+	router = append(router, n.leading.Calls()...)
+	router = append(router, admin.Calls()...)
+	router = append(router, n.features.calls()...)
+	if err := router.Check(); err != nil {
+		return err
+	}
+
+	n.node.SetReporter(router.Answer)
+	return nil
 }

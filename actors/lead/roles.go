@@ -2,13 +2,13 @@ package lead
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"log/slog"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/gemello/gemello/internal/nodecall"
 	"github.com/gemello/gemello/internal/pause"
 )
 
@@ -16,6 +16,9 @@ import (
 const renewInterval = 500 * time.Millisecond
 
 var errNoDecision = errors.New("this node cannot choose the leaders at the moment; ask the owner of partition 0 again")
+
+// leaseCall asks the chair for leases.
+var leaseCall = nodecall.Call[request, answer]{Prefix: `{"lead":`}
 
 // View is what a node knows of the cluster at one moment.
 type View struct {
@@ -32,8 +35,8 @@ type Options struct {
 	Process, Node string
 	// View must not block. It is nil if no other process can use the log, and the node then always leads.
 	View func() View
-	// Ask passes a request to [Roles.Answer] on the owner of partition 0. It is nil outside a cluster.
-	Ask func(ctx context.Context, request []byte) ([]byte, error)
+	// Ask passes a request to [Roles.Calls] on the owner of partition 0. It is nil outside a cluster.
+	Ask nodecall.Target
 	// Processes lists all processes that may be running. It is required with Ask, and must not block.
 	Processes func() []string
 	Now       func() time.Time // must have a monotonic reading
@@ -105,24 +108,23 @@ func (s *Roles) AwaitAll(ctx context.Context) {
 
 // renew asks the chair once. After an error, the leases run on until their end.
 func (s *Roles) renew(ctx context.Context) error {
-	v, asked := s.o.View(), s.o.Now()
+	v := s.o.View()
+	asked := s.o.Now()
 	if !v.HasChair {
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, leaseTime/2)
 	defer cancel()
-	body, _ := json.Marshal(s.request(v)) // strings, numbers and booleans always encode
-	body, err := s.o.Ask(ctx, body)
+	a, err := leaseCall.Ask(ctx, s.o.Ask, s.request(v))
 	if err != nil {
 		return err
 	}
-	var a answer
-	if err := json.Unmarshal(body, &a); err != nil {
-		return err
-	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.last, s.until = a, asked.Add(leaseTime)
+	s.last = a
+	s.until = asked.Add(leaseTime)
 	return nil
 }
 
@@ -148,18 +150,20 @@ func (s *Roles) hasLease(job string) bool {
 	return slices.Contains(s.last.Leases, job) && s.o.Now().Before(s.until)
 }
 
-// Answer answers a request of any node's Roles. It returns false if the request is of another kind.
-func (s *Roles) Answer(body []byte) (reply []byte, ok bool, err error) {
-	var q request
-	if json.Unmarshal(body, &q) != nil || q.Process == "" {
-		return nil, false, nil //nolint:nilerr // a feature can decode the request
-	}
+// Calls returns the handler for the requests of any node's Roles.
+func (s *Roles) Calls() nodecall.Router { return nodecall.Router{leaseCall.Handle(s.decide)} }
+
+// decide answers a request for leases, if this node is the chair.
+func (s *Roles) decide(q request) (answer, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	v, now := s.o.View(), s.o.Now()
+
+	v := s.o.View()
+	now := s.o.Now()
 	if !v.Confirmed {
-		return nil, true, errNoDecision
+		return answer{}, errNoDecision
 	}
+
 	if s.chair == nil || s.chair.term != v.Term {
 		s.chair = &chair{process: s.o.Process, node: s.o.Node, term: v.Term, since: now, candidates: map[string]*candidate{}, planned: map[string]string{}}
 		for _, r := range s.roles {
@@ -168,12 +172,12 @@ func (s *Roles) Answer(body []byte) (reply []byte, ok bool, err error) {
 			}
 		}
 	}
+
 	a, decided := s.chair.answer(q, now, v.Mixed, s.o.Processes)
 	if !decided {
-		return nil, true, errNoDecision
+		return answer{}, errNoDecision
 	}
-	reply, err = json.Marshal(a)
-	return reply, true, err
+	return a, nil
 }
 
 // Leaders returns a sorted list of texts such as "history on n2". The list is empty unless a chair has

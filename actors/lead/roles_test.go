@@ -56,7 +56,7 @@ func (w *world) upgrade(i int) {
 			return list
 		},
 		Ask: func(_ context.Context, request []byte) ([]byte, error) {
-			reply, _, err := w.nodes[w.owner].Answer(request)
+			reply, err := w.nodes[w.owner].Calls().Answer(request)
 			if w.lose {
 				w.delayed = append(w.delayed, request)
 				return nil, context.DeadlineExceeded
@@ -160,7 +160,7 @@ func TestNoJobHasTwoLeadersWhateverTheNodesBelieve(t *testing.T) {
 				w.now = w.now.Add(time.Duration(random.Int64N(int64(leaseTime / 2))))
 			case 11, 12, 13:
 				if len(w.delayed) > 0 {
-					_, _, _ = w.nodes[w.owner].Answer(w.delayed[random.IntN(len(w.delayed))]) // nobody waits for the answer
+					_, _ = w.nodes[w.owner].Calls().Answer(w.delayed[random.IntN(len(w.delayed))]) // nobody waits for the answer
 				}
 			default:
 				w.lose = random.IntN(5) == 0

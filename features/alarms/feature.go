@@ -39,7 +39,7 @@ func Feature(adapt func(*engine.Options)) hub.Feature {
 		if !p.IsGateway() {
 			// The nodes of every release send their requests about alarms to the owner of partition 0.
 			role = p.Lead(lead.Job{Name: "alarms", Run: e.Run, OnPartitionZero: true})
-			hooks.Reporter = func(next actors.Reporter) actors.Reporter { return next.After(e.Answer) }
+			hooks.Calls = e.Calls()
 			hooks.Health = func() []api.Component { return health(e) }
 		}
 		addAdmin(p, e, registry, hooks)
@@ -79,9 +79,7 @@ func engineOptions(p *hub.Parts, registry *rules.Registry, leads func() bool) en
 	}
 	if p.OtherNodes != nil || p.Log.Remote() { // another process may own the partition
 		o.Owns = leads
-		o.AskOwner = func(ctx context.Context, request []byte) ([]byte, error) {
-			return p.Actors.AskOwnerForReport(ctx, 0, request)
-		}
+		o.AskOwner = p.Actors.AskPartitionZero
 	}
 	return o
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
@@ -66,7 +65,7 @@ func open(p *hub.Parts, wrap func(definition.Sink, sinks.Sink) sinks.Sink) (*hub
 	return &hub.Hooks{
 		AdminRoutes:  func(*api.Admin) []rest.Route { return sinkapi.Routes(m, p.Config.Hub) },
 		Health:       m.Components,
-		Reporter:     func(next actors.Reporter) actors.Reporter { return m.Reporter(folders.Reporter(next)) },
+		Calls:        append(m.calls(), folders.Calls()...),
 		TagWriters:   m.tagWriters,
 		SinkProblems: m.alarmSinkProblems,
 		TopicReaders: m.readersOf,
@@ -88,11 +87,7 @@ func (m *Manager) readersOf(ctx context.Context, topic string) (readers []topica
 // openArchive prepares what the sinks that write files share.
 func openArchive(p *hub.Parts) (*archive.Archive, error) {
 	return archive.Open(archive.Options{
-		Data: p.Data.Path, Node: p.Node, Chosen: p.Config.Archive.Dir != "", Peers: p.OtherNodes,
-		Collect: func(ctx context.Context, request []byte) [][]byte {
-			reports, _ := p.Actors.CollectReports(ctx, request)
-			return reports
-		},
+		Data: p.Data.Path, Node: p.Node, Chosen: p.Config.Archive.Dir != "", Peers: p.OtherNodes, Cluster: p.Actors,
 		Sinks: file.Options{
 			Log: p.Log, Hub: p.Config.Hub, ArchiveDir: p.Config.ArchiveDir(p.Data.Path), KeepFree: int64(p.Config.Files.KeepFree),
 			OwnBlobs: p.Files.Containers(), Network: p.Network, Now: p.Clock.Now,

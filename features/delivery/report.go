@@ -2,20 +2,20 @@ package delivery
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"sync"
 	"time"
 
-	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/internal/nodecall"
 	"github.com/gemello/gemello/sinks"
 )
 
 // measureTimeout limits the measurement of the lag. Another node waits 2 s for a report.
 const measureTimeout = 1500 * time.Millisecond
 
-// reportRequest asks a node for the state of sinks. A node of a release without sinks rejects the
-// request, and so counts as a node that does not respond.
+// reportCall asks a node for the state of sinks, by name.
+var reportCall = nodecall.Call[reportRequest, map[string]nodeReport]{Prefix: `{"sinks":`}
+
 type reportRequest struct {
 	Sinks []string `json:"sinks"`
 }
@@ -29,16 +29,11 @@ type nodeReport struct {
 	Process string `json:"process"`
 }
 
-// Reporter returns a reporter that answers the requests for the state of sinks, and passes other
-// requests to next.
-func (m *Manager) Reporter(next actors.Reporter) actors.Reporter {
-	return func(request []byte) ([]byte, error) {
-		var r reportRequest
-		if json.Unmarshal(request, &r) != nil || r.Sinks == nil {
-			return next(request)
-		}
-		return json.Marshal(m.report(context.Background(), r.Sinks))
-	}
+// calls returns the handler for other nodes' requests for the state of sinks.
+func (m *Manager) calls() nodecall.Router {
+	return nodecall.Router{reportCall.Handle(func(r reportRequest) (map[string]nodeReport, error) {
+		return m.report(context.Background(), r.Sinks), nil
+	})}
 }
 
 // report returns the state of the named sinks on this node.
@@ -71,22 +66,18 @@ func (m *Manager) report(ctx context.Context, names []string) map[string]nodeRep
 
 // collect returns the reports of all nodes by sink, and the names of the nodes that sent none.
 func (m *Manager) collect(ctx context.Context, names []string) (reports map[string][]nodeReport, missing []string) {
-	var others [][]byte
+	var others []map[string]nodeReport
+	var err error
 	var asking sync.WaitGroup
-	asking.Go(func() {
-		request, _ := json.Marshal(reportRequest{names}) // strings always have a JSON form
-		others, missing = m.o.Node.CollectReports(ctx, request)
-	})
+	asking.Go(func() { others, missing, err = reportCall.AskAll(ctx, m.o.Node, reportRequest{Sinks: names}) })
 	nodes := []map[string]nodeReport{m.report(ctx, names)}
 	asking.Wait()
-	for _, body := range others {
-		var node map[string]nodeReport
-		if err := json.Unmarshal(body, &node); err != nil {
-			m.o.Logger.Warn("cannot decode another node's report on its sinks, so the sink status omits that node; check that all nodes run the same version", "err", err)
-			continue
-		}
-		nodes = append(nodes, node)
+
+	if err != nil {
+		m.o.Logger.Warn("cannot decode another node's report on its sinks, so the sink status omits that node; check that all nodes run the same version", "err", err)
 	}
+	nodes = append(nodes, others...)
+
 	reports = map[string][]nodeReport{}
 	for _, node := range nodes {
 		for name, r := range node {

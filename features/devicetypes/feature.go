@@ -75,7 +75,7 @@ func open(p *hub.Parts) (*hub.Hooks, error) {
 		},
 		Resources:    []resource.Source{types.Source()},
 		Writable:     options.WritableFields,
-		Reporter:     func(next actors.Reporter) actors.Reporter { return next.After(r.answer) },
+		Calls:        r.calls(),
 		TagReaders:   []groups.Source{groups.FromSettings(shared, catalog.Prefix, "types", "the device type", (*catalog.Stored).Tags)},
 		RuleWarnings: func(rule alarm.Rule) []string { return ruleWarnings(types.Current(), &rule) },
 		Fields:       func() []history.Field { return fields(types.Current()) },

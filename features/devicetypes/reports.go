@@ -2,7 +2,6 @@ package devicetypes
 
 import (
 	"context"
-	"encoding/json"
 	"time"
 
 	"github.com/gemello/gemello/actors"
@@ -11,6 +10,7 @@ import (
 	"github.com/gemello/gemello/features/devicetypes/catalog"
 	"github.com/gemello/gemello/features/devicetypes/driver"
 	"github.com/gemello/gemello/features/devicetypes/intake"
+	"github.com/gemello/gemello/internal/nodecall"
 )
 
 // reports gathers what each node has seen of a type.
@@ -20,6 +20,15 @@ type reports struct {
 	in    *intake.Intake
 }
 
+// noType is the type in a request for a clock. No type can have this name, so a node that lacks clockCall
+// answers with an empty report.
+const noType = "-"
+
+var (
+	reportCall = nodecall.Call[request, intake.Report]{Prefix: `{"deviceType":`}
+	clockCall  = nodecall.Call[request, intake.Clock]{Prefix: `{"deviceType":"` + noType + `"`}
+)
+
 // request asks another node about one version of a type, or about the clock of a sender.
 type request struct {
 	Type  string     `json:"deviceType"`
@@ -27,33 +36,23 @@ type request struct {
 	Clock device.Ref `json:"deviceClock,omitzero"`
 }
 
-func (r reports) answer(body []byte) (answer []byte, ok bool, err error) {
-	var q request
-	if json.Unmarshal(body, &q) != nil || q.Type == "" {
-		return nil, false, nil
+// calls returns the handlers that answer other nodes.
+func (r reports) calls() nodecall.Router {
+	return nodecall.Router{
+		reportCall.Handle(func(q request) (intake.Report, error) {
+			if e := r.types.Current().Named(q.Type); e != nil && e.ETag == q.ETag {
+				return r.in.Report(e), nil
+			}
+			return intake.Report{}, nil
+		}),
+		clockCall.Handle(func(q request) (intake.Clock, error) { return r.in.Clock(q.Clock), nil }),
 	}
-	if q.Clock.Device != "" {
-		answer, err = json.Marshal(r.in.Clock(q.Clock))
-		return answer, true, err
-	}
-	var report intake.Report
-	if e := r.types.Current().Named(q.Type); e != nil && e.ETag == q.ETag {
-		report = r.in.Report(e)
-	}
-	answer, err = json.Marshal(report)
-	return answer, true, err
 }
 
 func (r reports) collect(ctx context.Context, e *catalog.Entry) (all []intake.Report, missing []string) {
-	body, _ := json.Marshal(request{Type: e.Name, ETag: e.ETag}) // strings always encode
-	answers, missing := r.node.CollectReports(ctx, body)
-	for _, answer := range answers {
-		var report intake.Report
-		if json.Unmarshal(answer, &report) == nil {
-			all = append(all, report)
-		}
-	}
+	all, missing, _ = reportCall.AskAll(ctx, r.node, request{Type: e.Name, ETag: e.ETag}) // an unreadable answer adds nothing
 	all = append(all, r.in.Report(e))
+
 	if r.node.CheckLevel(actors.LevelSnapshots, what) == nil { // older nodes do not know the request
 		addTooOld(all, r.node.Registry.TooOld(ctx), e.Updated)
 	}
@@ -75,12 +74,11 @@ func addTooOld(all []intake.Report, counts map[string]latest.TooOld, since time.
 
 // clock returns the newest of what the nodes know about a sender's clock.
 func (r reports) clock(ctx context.Context, ref device.Ref) intake.Clock {
-	body, _ := json.Marshal(request{Type: "-", Clock: ref}) // an older node answers with the empty report of that type
-	answers, _ := r.node.CollectReports(ctx, body)
+	others, _, _ := clockCall.AskAll(ctx, r.node, request{Type: noType, Clock: ref}) // an unreadable answer adds nothing
+
 	newest := r.in.Clock(ref)
-	for _, answer := range answers {
-		var c intake.Clock
-		if json.Unmarshal(answer, &c) == nil && c.Arrival.After(newest.Arrival) {
+	for _, c := range others {
+		if c.Arrival.After(newest.Arrival) {
 			newest = c
 		}
 	}

@@ -50,7 +50,7 @@ func open(p *hub.Parts, adapt func(*recorder.Options)) (*hub.Hooks, error) {
 	reason := whyOff(p)
 	registry := topics.NewRegistry(p.Actors.SharedSettings(), p.Log, p.Config.Hub, reason)
 	rewriting := &rewriter{p: p}
-	hooks := &hub.Hooks{Histories: registry, Rewriter: rewriting, Reporter: reporter(p.Node, nil)}
+	hooks := &hub.Hooks{Histories: registry, Rewriter: rewriting}
 	var state statusapi.History = off(reason)
 	reading := reader.Options{
 		Log: p.Log, Hub: p.Config.Hub, CacheBytes: memoryShare(p), Facts: witness.Store{Settings: p.Actors.SharedSettings()}.Load,
@@ -64,7 +64,9 @@ func open(p *hub.Parts, adapt func(*recorder.Options)) (*hub.Hooks, error) {
 			return nil, err
 		}
 		state, reading.Store, reading.HasHistory, reading.OnDamage = k, k.store, k.hasHistory, k.noteDamage
-		hooks.Reporter, hooks.Health, hooks.Run, hooks.Close = reporter(p.Node, k), k.components, k.run, k.close
+		hooks.Health = k.components
+		hooks.Run = k.run
+		hooks.Close = k.close
 		reading.Vanished, edit.keeper, rewriting.Recorder = k.recorder.Vanished, k, k.recorder
 		if p.Config.History.InBucket() {
 			reading.QuickTimeout = bucketTimeout
@@ -82,8 +84,7 @@ func open(p *hub.Parts, adapt func(*recorder.Options)) (*hub.Hooks, error) {
 	hooks.Past = queries
 	rewriting.Reader, rewriting.Pace = queries.Reader, queries.Budget.Pace
 	rewriting.Facts, rewriting.Announce = witness.Store{Settings: p.Actors.SharedSettings()}, rewriting.announce
-	ofHistory := hooks.Reporter
-	hooks.Reporter = func(next actors.Reporter) actors.Reporter { return ofHistory(next).After(queries.Running.Answer) }
+	hooks.Calls = append(calls(p.Node, edit.keeper), queries.Running.Calls()...)
 	hooks.AdminRoutes = func(a *api.Admin) []rest.Route {
 		return slices.Concat(queries.Routes(a), statusapi.Routes(state, a.Endless), editapi.Routes(editapi.Options{Editor: edit, Types: p.Types, Now: queries.Options.Now, Endless: a.Endless}))
 	}

@@ -2,19 +2,19 @@ package history
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 
-	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/features/history/recorder"
 	"github.com/gemello/gemello/features/history/statusapi"
+	"github.com/gemello/gemello/internal/nodecall"
 	"github.com/gemello/gemello/persistence/files/sharing"
 	"github.com/gemello/gemello/persistence/history"
 )
 
-// request asks another node for its report. A node of a release without the history rejects the
-// request, and so counts as a node that does not respond.
+// reportCall asks another node for its report, and can make the node flush first.
+var reportCall = nodecall.Call[request, report]{Prefix: `{"history":true`}
+
 type request struct {
 	History bool          `json:"history"`
 	Flush   *flushRequest `json:"flush,omitempty"`
@@ -41,23 +41,21 @@ type report struct {
 	NoRoom     bool                `json:"noRoom,omitempty"` // FlushError is that of recorder.ErrNoRoom
 }
 
-// reporter returns the hook that answers other nodes. k is nil on a node without a history.
-func reporter(node string, k *keeper) func(next actors.Reporter) actors.Reporter {
-	return func(next actors.Reporter) actors.Reporter {
-		return func(body []byte) ([]byte, error) {
-			var r request
-			switch {
-			case string(body) == markerRequest && (k == nil || k.sharing == nil):
-				return sharing.ReportWithoutDirectory(node)
-			case string(body) == markerRequest:
-				return k.sharing.Report()
-			case json.Unmarshal(body, &r) != nil || !r.History:
-				return next(body)
-			case k == nil:
-				return json.Marshal(report{Node: node})
+// calls returns the handlers that answer other nodes. k is nil on a node without a history.
+func calls(node string, k *keeper) nodecall.Router {
+	return nodecall.Router{
+		markerCall.Handle(func(markerRequest) (sharing.Report, error) {
+			if k == nil || k.sharing == nil {
+				return sharing.Report{Node: node}, nil
 			}
-			return json.Marshal(k.answer(r.Flush))
-		}
+			return k.sharing.Report()
+		}),
+		reportCall.Handle(func(r request) (report, error) {
+			if k == nil {
+				return report{Node: node}, nil
+			}
+			return k.answer(r.Flush), nil
+		}),
 	}
 }
 
@@ -74,14 +72,7 @@ func (k *keeper) answer(flush *flushRequest) report {
 }
 
 // collect returns the reports of the other nodes that answer in time.
-func (k *keeper) collect(ctx context.Context, flush *flushRequest) (reports []report) {
-	body, _ := json.Marshal(request{History: true, Flush: flush}) // strings, numbers and booleans always encode
-	answers, _ := k.p.Actors.CollectReports(ctx, body)
-	for _, answer := range answers {
-		var r report
-		if json.Unmarshal(answer, &r) == nil {
-			reports = append(reports, r)
-		}
-	}
+func (k *keeper) collect(ctx context.Context, flush *flushRequest) []report {
+	reports, _, _ := reportCall.AskAll(ctx, k.p.Actors, request{History: true, Flush: flush}) // an unreadable answer adds nothing
 	return reports
 }

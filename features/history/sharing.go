@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/internal/nodecall"
 	"github.com/gemello/gemello/persistence/destination"
 	"github.com/gemello/gemello/persistence/files/sharing"
 )
@@ -17,9 +18,14 @@ const (
 	// markersDir has a file for each node of a cluster. Package sharing explains their purpose.
 	markersDir    = "_nodes/"
 	markerTimeout = 5 * time.Second
-	// markerRequest asks another node for its marker.
-	markerRequest = `{"historyMarker":true}`
 )
+
+// markerCall asks another node for its marker.
+var markerCall = nodecall.Call[markerRequest, sharing.Report]{Prefix: `{"historyMarker":true`}
+
+type markerRequest struct {
+	Marker bool `json:"historyMarker"`
+}
 
 // watchSharing returns the watch that checks whether all nodes use the same location. It returns nil
 // for a node that is alone.
@@ -29,8 +35,8 @@ func watchSharing(p *hub.Parts, location destination.Store) *sharing.Watch {
 	}
 	return sharing.New(sharing.Options{
 		Store: markers{location}, Setting: "history.location", Node: p.Node, AssumeShared: true, Peers: p.OtherNodes, Now: p.Clock.Now,
-		Ask: func(ctx context.Context) [][]byte {
-			reports, _ := p.Actors.CollectReports(ctx, []byte(markerRequest))
+		Ask: func(ctx context.Context) []sharing.Report {
+			reports, _, _ := markerCall.AskAll(ctx, p.Actors, markerRequest{Marker: true}) // a node without a readable report keeps its last result
 			return reports
 		},
 	})

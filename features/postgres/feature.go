@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 
-	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/features/postgres/catalog"
 	"github.com/gemello/gemello/features/postgres/server"
 	"github.com/gemello/gemello/features/postgres/session"
@@ -43,7 +42,7 @@ func open(p *hub.Parts) (*hub.Hooks, error) {
 		return nil, err
 	}
 	return &hub.Hooks{
-		Run:      func(ctx context.Context) { s.Run(outage.Watch(ctx, p.LogOutage), listener.Sockets) },
-		Reporter: func(next actors.Reporter) actors.Reporter { return next.After(s.Answer) },
+		Run:   func(ctx context.Context) { s.Run(outage.Watch(ctx, p.LogOutage), listener.Sockets) },
+		Calls: s.Calls(),
 	}, nil
 }

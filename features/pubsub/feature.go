@@ -57,7 +57,7 @@ func Feature(wrap func(bus.Broker) bus.Broker) hub.Feature {
 				Router: s.Router, NotReady: s.NotReady, Rights: keeper, Groups: p.Groups, MaxMessage: hub.MQTTLimit(p.Config, p.Actors),
 				Node: p.Node, Peers: p.Actors, Audit: p.Actors.SharedSettings().Audit, Now: p.Clock.Now,
 			}
-			hooks.Reporter = func(next actors.Reporter) actors.Reporter { return pubsubapi.Reporter(admin, next) }
+			hooks.Calls = pubsubapi.Calls(admin)
 		}
 		hooks.Resources = []resource.Source{keeper.Source()}
 		hooks.TagReaders = []groups.Source{groups.FromFunc("mqtt", protect.Reader{What: "an MQTT rule", Rights: true}, keeper.ProtectedTags)}

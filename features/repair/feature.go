@@ -3,7 +3,6 @@ package repair
 import (
 	"context"
 
-	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/backup"
 	"github.com/gemello/gemello/actors/lead"
 	"github.com/gemello/gemello/actors/streams"
@@ -33,7 +32,7 @@ func Feature(adapt func(*leader.Options)) hub.Feature {
 		if !p.IsGateway() {
 			p.Lead(lead.Job{Name: "repairs", Run: s.Lead, OnPartitionZero: true})
 			hooks.Repairs = s
-			hooks.Reporter = func(next actors.Reporter) actors.Reporter { return next.After(s.Answer) }
+			hooks.Calls = s.Calls()
 		}
 		return hooks, nil
 	}}
@@ -69,9 +68,7 @@ func options(p *hub.Parts) leader.Options {
 		Now: p.Past.Now, Trouble: p.Trouble, Logger: p.Logger, Registerer: p.Registerer,
 	}
 	if p.OtherNodes != nil {
-		o.AskLeader = func(ctx context.Context, call []byte) ([]byte, error) {
-			return p.Actors.AskOwnerForReport(ctx, 0, call)
-		}
+		o.AskLeader = p.Actors.AskPartitionZero
 	}
 	return o
 }

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device/group/protect"
@@ -33,7 +32,7 @@ func open(p *hub.Parts) (*hub.Hooks, error) {
 		},
 		Resources:  []resource.Source{rules.Source()},
 		TagWriters: func(context.Context) []protect.Writer { return sensorapi.TagWriters(rules.Rules()...) },
-		Reporter:   func(next actors.Reporter) actors.Reporter { return next.After(rules.Answer) },
+		Calls:      rules.Calls(),
 		Health:     func() []api.Component { return health(*latest.Load()) },
 		Run:        func(ctx context.Context) { rules.Run(ctx, func(all []store.Status) { latest.Store(&all) }) },
 	}, nil

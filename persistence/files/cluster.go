@@ -21,9 +21,9 @@ func (f *Files) Sharing() sharing.Status {
 }
 
 // SharingReport answers [sharing.Options.Ask] of another node.
-func (f *Files) SharingReport() ([]byte, error) {
+func (f *Files) SharingReport() (sharing.Report, error) {
 	if f.sharing == nil {
-		return sharing.ReportWithoutDirectory(f.o.Cluster.Node)
+		return sharing.Report{Node: f.o.Cluster.Node}, nil
 	}
 	return f.sharing.Report()
 }

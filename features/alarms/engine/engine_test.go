@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/features/alarms/tracker"
+	"github.com/gemello/gemello/internal/nodecall"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -180,8 +181,7 @@ func TestAnotherNodePassesRequestsToTheOwner(t *testing.T) {
 			if tries.Add(1) == 1 {
 				return nil, errCrash
 			}
-			answer, _, err := owner.Answer(request)
-			return answer, err
+			return owner.Calls().Answer(request)
 		}
 	})
 	r.send("a", 31)
@@ -198,7 +198,7 @@ func TestAnotherNodePassesRequestsToTheOwner(t *testing.T) {
 	if status, err := other.Status(r.Context()); err != nil || status.Rules[0].Active != 1 || status.Rules[0].Unacknowledged != 0 {
 		t.Errorf("the status is %+v, %v", status, err)
 	}
-	if _, ok, _ := owner.Answer([]byte(`{"history":true}`)); ok {
+	if _, err := owner.Calls().Answer([]byte(`{"history":true}`)); !errors.Is(err, nodecall.ErrUnknown) {
 		t.Error("the engine took another feature's request")
 	}
 }

@@ -27,8 +27,7 @@ func TestTheOwnerAppliesTheGroupOfAnotherNodesRequest(t *testing.T) {
 			if !strings.Contains(string(request), `"alarms":"group-`) {
 				t.Errorf("an earlier build would answer %s with all alarms", request)
 			}
-			answer, _, err := owner.Answer(request)
-			return answer, err
+			return owner.Calls().Answer(request)
 		}
 	}).In(g)
 	r.send("a", 31)

@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/device/latest"
 	"github.com/gemello/gemello/features/alarms/tracker"
+	"github.com/gemello/gemello/internal/nodecall"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -53,8 +54,8 @@ type Options struct {
 
 	// Owns reports whether this node should run the rules. If Owns is nil, no other process can run them.
 	Owns func() bool
-	// AskOwner passes a request to [Engine.Answer] on the node that should run the rules. It may be nil if Owns is.
-	AskOwner func(ctx context.Context, request []byte) ([]byte, error)
+	// AskOwner passes a request to [Engine.Calls] on the node that should run the rules. It may be nil if Owns is.
+	AskOwner nodecall.Target
 	// Trouble returns why the node cannot store messages. If Trouble is nil, the node always can.
 	Trouble func() error
 

@@ -3,19 +3,18 @@ package engine
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
 
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/features/alarms/tracker"
-	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/nodecall"
 )
 
 const (
-	// askAgainAfter is the pause before a request that found no owner is repeated.
-	askAgainAfter = 25 * time.Millisecond
+	// maxAskPause is the longest pause before a request that found no owner is repeated.
+	maxAskPause = 250 * time.Millisecond
 	// forwardTimeout bounds one try on another node, which may be frozen.
 	forwardTimeout = 5 * time.Second
 	// maxCalls is how many requests may wait for the term.
@@ -33,6 +32,9 @@ const (
 	opAnnounce       = "announce"
 	opSync           = "sync"
 )
+
+// ownerCall reaches the engine of the node that runs the rules.
+var ownerCall = nodecall.Call[request, response]{Prefix: `{"alarms":`}
 
 // request is a call of a method of the engine. Its JSON is sent between nodes.
 type request struct {
@@ -100,34 +102,31 @@ var errNoAnswer = fmt.Errorf("the node that runs the alarm rules did not answer 
 func (e *Engine) ask(ctx context.Context, q *request, timeout time.Duration) (response, error) {
 	within, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	retry := pause.Backoff{First: askAgainAfter, Max: 10 * askAgainAfter}
-	for {
-		var r response
+
+	// A second try in the same session would not return the announcements of a lost answer.
+	onlyOnce := q.Inquiry.Session != ""
+
+	var r response
+	nodecall.Repeat(within, maxAskPause, func() (done bool) {
 		if e.owns() {
 			r = e.answerInGroup(within, q)
 		} else {
 			r = e.forward(within, q)
 		}
-		if !r.Retry {
-			return r, r.err()
-		}
-		// A second try in the same session would not return the announcements of a lost answer.
-		if q.Inquiry.Session != "" || !retry.Wait(within) {
-			return response{}, cmp.Or(ctx.Err(), errNoAnswer)
-		}
+		return !r.Retry || onlyOnce
+	})
+
+	if r.Retry {
+		return response{}, cmp.Or(ctx.Err(), errNoAnswer)
 	}
+	return r, r.err()
 }
 
-func (e *Engine) forward(ctx context.Context, q *request) (r response) {
+func (e *Engine) forward(ctx context.Context, q *request) response {
 	ctx, cancel := context.WithTimeout(ctx, forwardTimeout)
 	defer cancel()
-	body, err := json.Marshal(q.toWire())
-	if err == nil {
-		body, err = e.o.AskOwner(ctx, body)
-	}
-	if err == nil {
-		err = json.Unmarshal(body, &r)
-	}
+
+	r, err := ownerCall.Ask(ctx, e.o.AskOwner, q.toWire())
 	if err != nil {
 		e.o.Logger.Debug("cannot reach the node that runs the alarm rules", "err", err)
 		return response{Retry: true}
@@ -135,20 +134,17 @@ func (e *Engine) forward(ctx context.Context, q *request) (r response) {
 	return r
 }
 
-// Answer answers a request of another node's engine. It returns false if the request is of another kind.
-func (e *Engine) Answer(body []byte) (answer []byte, ok bool, err error) {
-	var q request
-	if json.Unmarshal(body, &q) != nil || q.Op == "" {
-		return nil, false, nil //nolint:nilerr // another feature can decode the request
+// Calls returns the handler for the requests of other nodes' engines.
+func (e *Engine) Calls() nodecall.Router { return nodecall.Router{ownerCall.Handle(e.answerForwarded)} }
+
+func (e *Engine) answerForwarded(q request) (response, error) {
+	if !e.owns() {
+		return response{Retry: true}, nil
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), forwardTimeout)
 	defer cancel()
-	r := response{Retry: true}
-	if e.owns() {
-		r = e.answerInGroup(ctx, new(q.fromWire()))
-	}
-	answer, err = json.Marshal(r)
-	return answer, true, err
+	return e.answerInGroup(ctx, new(q.fromWire())), nil
 }
 
 // answerHere answers a request on the node that should run the rules.

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/gemello/gemello/internal/nodecall"
 	"github.com/gemello/gemello/persistence/files/sharing"
 	"github.com/gemello/gemello/persistence/files/store"
 	"github.com/gemello/gemello/sinks"
@@ -17,8 +18,12 @@ import (
 // spoolDir is the directory in the data directory that becomes file.Options.SpoolDir.
 const spoolDir = "sink-spool"
 
-// reportRequest asks another node for its marker in archive.dir.
-const reportRequest = `{"archive":true}`
+// markerCall asks another node for its marker in archive.dir.
+var markerCall = nodecall.Call[markerRequest, sharing.Report]{Prefix: `{"archive":true`}
+
+type markerRequest struct {
+	Archive bool `json:"archive"`
+}
 
 // Options configure an Archive.
 type Options struct {
@@ -31,8 +36,8 @@ type Options struct {
 	Chosen bool
 	// Peers returns the other nodes of the cluster. If Peers is nil, the node is alone.
 	Peers func() []sharing.Peer
-	// Collect sends a request to the other nodes, and returns the answers of their [Archive.Reporter].
-	Collect func(ctx context.Context, request []byte) [][]byte
+	// Cluster reaches the [Archive.Calls] of the other nodes.
+	Cluster nodecall.Peers
 }
 
 // Archive creates the file sinks of a node.
@@ -51,7 +56,11 @@ func Open(o Options) (*Archive, error) {
 	}
 	a.watch = sharing.New(sharing.Options{
 		Store: store.MarkerDir(o.Sinks.ArchiveDir), Setting: "archive.dir", Node: o.Node, AssumeShared: o.Chosen, Peers: o.Peers,
-		Ask: func(ctx context.Context) [][]byte { return o.Collect(ctx, []byte(reportRequest)) }, Now: o.Sinks.Now,
+		Ask: func(ctx context.Context) []sharing.Report {
+			reports, _, _ := markerCall.AskAll(ctx, o.Cluster, markerRequest{Archive: true}) // a node without a readable report keeps its last result
+			return reports
+		},
+		Now: o.Sinks.Now,
 	})
 	if o.Peers != nil {
 		a.sinks.CheckShared = a.checkShared
@@ -88,13 +97,7 @@ func (a *Archive) checkShared(ctx context.Context) error {
 	return nil
 }
 
-// Reporter returns a function that answers the requests of other nodes' archives, and passes all
-// other requests to next.
-func (a *Archive) Reporter(next func(request []byte) ([]byte, error)) func([]byte) ([]byte, error) {
-	return func(request []byte) ([]byte, error) {
-		if string(request) == reportRequest {
-			return a.watch.Report()
-		}
-		return next(request)
-	}
+// Calls returns the handler for the requests of other nodes' archives.
+func (a *Archive) Calls() nodecall.Router {
+	return nodecall.Router{markerCall.Handle(func(markerRequest) (sharing.Report, error) { return a.watch.Report() })}
 }

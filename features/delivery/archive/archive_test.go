@@ -2,12 +2,12 @@ package archive
 
 import (
 	"context"
-	"errors"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/gemello/gemello/internal/nodecall"
 	"github.com/gemello/gemello/persistence/files/sharing"
 	"github.com/gemello/gemello/sinks/file"
 )
@@ -35,24 +35,30 @@ func TestNodesMustShareTheDirectory(t *testing.T) {
 		{"no answer", "", true, ""},
 		{"no answer by default", "", false, "archive.dir is not set on node a"},
 	} {
-		report := func([]byte) ([]byte, error) { return nil, errors.ErrUnsupported }
+		var peer otherNode
 		if c.peerDir != "" {
-			report = open(t, Options{Data: t.TempDir(), Node: "b", Sinks: file.Options{ArchiveDir: c.peerDir}}).Reporter(report)
+			peer.calls = open(t, Options{Data: t.TempDir(), Node: "b", Sinks: file.Options{ArchiveDir: c.peerDir}}).Calls()
 		}
 		a := open(t, Options{
 			Data: t.TempDir(), Node: "a", Chosen: c.chosen, Sinks: file.Options{ArchiveDir: mine},
-			Peers: func() []sharing.Peer { return []sharing.Peer{{Node: "b", Process: "1"}} },
-			Collect: func(_ context.Context, request []byte) [][]byte {
-				if answer, err := report(request); err == nil {
-					return [][]byte{answer}
-				}
-				return nil
-			},
+			Peers:   func() []sharing.Peer { return []sharing.Peer{{Node: "b", Process: "1"}} },
+			Cluster: peer,
 		})
 		if err := a.sinks.CheckShared(t.Context()); (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want %q", c.name, err, c.want)
 		}
 	}
+}
+
+// otherNode is the node b, which is silent if it has no handlers.
+type otherNode struct{ calls nodecall.Router }
+
+func (n otherNode) CollectReports(_ context.Context, request []byte) ([][]byte, []string) {
+	answer, err := n.calls.Answer(request)
+	if err != nil {
+		return nil, []string{"b"}
+	}
+	return [][]byte{answer}, nil
 }
 
 func TestOpenRemovesTheSpoolOfAKilledProcess(t *testing.T) {

@@ -166,7 +166,7 @@ func newBench(t *testing.T, parts ...memoryPart) *bench {
 		if left, _ := os.ReadDir(b.scratch); len(left) > 0 || b.open.Load() != 0 || b.groups.Open() != 0 {
 			t.Errorf("the files %v, %d snapshots and %d groups are left", left, b.open.Load(), b.groups.Open())
 		}
-		if listed, _, _ := active.Answer([]byte(`{"listSqlQueries":true}`)); string(listed) != `{"queries":[]}` {
+		if listed, _ := active.Calls().Answer([]byte(`{"listSqlQueries":true}`)); string(listed) != `{"queries":[]}` {
 			t.Errorf("queries are still listed: %s", listed)
 		}
 		for _, p := range b.pools.Usage(0) {

@@ -13,11 +13,11 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/duration"
+	"github.com/gemello/gemello/internal/nodecall"
 	"github.com/gemello/gemello/sql/past"
 )
 
@@ -55,7 +55,7 @@ type Options struct {
 	Node string
 	// Timeout is the setting history.query_timeout.
 	Timeout time.Duration
-	Peers   api.Peers
+	Peers   nodecall.Peers
 	// Audit appends records to the audit trail.
 	Audit      func(context.Context, ...device.SettingChange) error
 	Now        func() time.Time

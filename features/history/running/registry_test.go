@@ -17,6 +17,7 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/pastsql"
+	"github.com/gemello/gemello/internal/nodecall"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/sql/past"
@@ -100,7 +101,7 @@ type otherNodes struct {
 }
 
 func (o *otherNodes) CollectReports(_ context.Context, request []byte) ([][]byte, []string) {
-	answer, _, _ := o.Answer(request)
+	answer, _ := o.Calls().Answer(request)
 	return [][]byte{answer}, o.missing
 }
 
@@ -148,7 +149,7 @@ func TestAnAdminListsAndCancelsTheQueriesOfAllNodes(t *testing.T) {
 	if Stopped(here) == nil {
 		t.Error("a query cannot be canceled while the log takes no writes")
 	}
-	if _, ok, _ := own.Answer([]byte(`{"pools":true}`)); ok {
+	if _, err := own.Calls().Answer([]byte(`{"pools":true}`)); !errors.Is(err, nodecall.ErrUnknown) {
 		t.Error("the registry has answered the request of another feature")
 	}
 }

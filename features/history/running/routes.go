@@ -2,13 +2,13 @@ package running
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"net/http"
 	"strings"
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/nodecall"
 	"github.com/gemello/gemello/internal/users"
 )
 
@@ -30,7 +30,7 @@ func (r *Registry) Routes() []rest.Route {
 
 func (r *Registry) list(ctx context.Context, c *rest.Call) error {
 	list := r.own()
-	r.askOthers(ctx, request{List: true}, &list)
+	r.askOthers(ctx, listCall, request{List: true}, &list)
 	sortQueries(list.Queries)
 	return c.Reply(http.StatusOK, rest.Marshal(list))
 }
@@ -41,7 +41,7 @@ func (r *Registry) cancel(ctx context.Context, c *rest.Call) error {
 	id := c.Path[4]
 	found := r.cancelOwn(id)
 	if len(found.Queries) == 0 && len(id) == idLength {
-		r.askOthers(ctx, request{Cancel: id}, &found)
+		r.askOthers(ctx, cancelCall, request{Cancel: id}, &found)
 	}
 	switch {
 	case len(found.Queries) == 0 && len(found.MissingNodes) > 0:
@@ -58,36 +58,33 @@ func (r *Registry) cancel(ctx context.Context, c *rest.Call) error {
 	return c.Reply(http.StatusOK, rest.Marshal(q))
 }
 
-// request is what a node asks of the other nodes. A node of an earlier release rejects the request, and
-// so counts as missing.
+// These calls list the queries of another node, and cancel one of them.
+var (
+	listCall   = nodecall.Call[request, List]{Prefix: `{"listSqlQueries":true`, Plain: true}
+	cancelCall = nodecall.Call[request, List]{Prefix: `{"cancelSqlQuery":`, Plain: true}
+)
+
+// request has one field for each call.
 type request struct {
 	List   bool   `json:"listSqlQueries,omitempty"`
 	Cancel string `json:"cancelSqlQuery,omitempty"`
 }
 
 // askOthers adds the answers of all other nodes to a list.
-func (r *Registry) askOthers(ctx context.Context, ask request, to *List) {
-	if r.o.Peers == nil {
-		return
-	}
-	var answers [][]byte
-	answers, to.MissingNodes = r.o.Peers.CollectReports(ctx, rest.Marshal(ask))
-	for _, answer := range answers {
-		var other List
-		if json.Unmarshal(answer, &other) == nil {
-			to.Queries, to.Omitted = append(to.Queries, other.Queries...), to.Omitted+other.Omitted
-		}
+func (r *Registry) askOthers(ctx context.Context, call nodecall.Call[request, List], ask request, to *List) {
+	others, silent, _ := call.AskAll(ctx, r.o.Peers, ask) // an unreadable answer adds nothing
+
+	to.MissingNodes = silent
+	for _, other := range others {
+		to.Queries = append(to.Queries, other.Queries...)
+		to.Omitted += other.Omitted
 	}
 }
 
-// Answer answers the request of another node. ok is false if the request is not about queries.
-func (r *Registry) Answer(body []byte) (answer []byte, ok bool, err error) {
-	var ask request
-	switch {
-	case json.Unmarshal(body, &ask) != nil || ask == request{}:
-		return nil, false, nil
-	case ask.List:
-		return rest.Marshal(r.own()), true, nil
+// Calls returns the handlers for the requests of other nodes.
+func (r *Registry) Calls() nodecall.Router {
+	return nodecall.Router{
+		listCall.Handle(func(request) (List, error) { return r.own(), nil }),
+		cancelCall.Handle(func(ask request) (List, error) { return r.cancelOwn(ask.Cancel), nil }),
 	}
-	return rest.Marshal(r.cancelOwn(ask.Cancel)), true, nil
 }

@@ -3,14 +3,13 @@ package server
 import (
 	"context"
 	"crypto/hmac"
-	"encoding/json"
 	"fmt"
 	"math"
 	"math/rand/v2"
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
-	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/internal/nodecall"
 )
 
 // secretOf returns the secret with which a client cancels the queries of a session. Every node can check the
@@ -36,15 +35,17 @@ func (s *Server) unregister(id uint32) {
 	delete(s.sessions, id)
 }
 
-// request asks the other nodes to cancel a query.
+// cancelCall asks another node to cancel the query of a session. The answer is whether the node has the session.
+var cancelCall = nodecall.Call[request, bool]{Prefix: `{"cancelPostgresSession":`}
+
 type request struct {
 	Session uint32 `json:"cancelPostgresSession"`
 }
 
 // cancel delivers a cancel request. It comes on a new connection, which a load balancer may give to any node.
 func (s *Server) cancel(ctx context.Context, m *pgproto3.CancelRequest) {
-	if hmac.Equal(m.SecretKey, s.secretOf(m.ProcessID)) && !s.cancelOwn(m.ProcessID) && s.o.Peers != nil {
-		s.o.Peers.CollectReports(ctx, rest.Marshal(request{m.ProcessID}))
+	if hmac.Equal(m.SecretKey, s.secretOf(m.ProcessID)) && !s.cancelOwn(m.ProcessID) {
+		_, _, _ = cancelCall.AskAll(ctx, s.o.Peers, request{Session: m.ProcessID}) // the client gets no response
 	}
 }
 
@@ -59,11 +60,7 @@ func (s *Server) cancelOwn(id uint32) bool {
 	return c != nil
 }
 
-// Answer answers the request of another node. ok is false if the request is not for this server.
-func (s *Server) Answer(body []byte) (answer []byte, ok bool, err error) {
-	var r request
-	if json.Unmarshal(body, &r) != nil || r.Session == 0 {
-		return nil, false, nil
-	}
-	return rest.Marshal(s.cancelOwn(r.Session)), true, nil
+// Calls returns the handler for the cancel requests that other nodes pass on.
+func (s *Server) Calls() nodecall.Router {
+	return nodecall.Router{cancelCall.Handle(func(r request) (bool, error) { return s.cancelOwn(r.Session), nil })}
 }

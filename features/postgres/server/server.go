@@ -19,6 +19,7 @@ import (
 	"github.com/gemello/gemello/features/postgres/wire"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/internal/connlimit"
+	"github.com/gemello/gemello/internal/nodecall"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/internal/users"
@@ -49,7 +50,7 @@ type Options struct {
 	Refused func(ingest.Refusal)
 	// Key is a secret that all nodes of the hub share.
 	Key        [32]byte
-	Peers      api.Peers
+	Peers      nodecall.Peers
 	Pools      *share.Registry
 	Registerer prometheus.Registerer
 	Now        func() time.Time

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/base64"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -13,7 +12,6 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/pubsub/router"
@@ -21,6 +19,7 @@ import (
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
 	"github.com/gemello/gemello/internal/mqtttopic"
+	"github.com/gemello/gemello/internal/nodecall"
 	"github.com/gemello/gemello/internal/users"
 )
 
@@ -53,7 +52,13 @@ type clientQuery struct {
 	Group  *groupQuery   `json:"group,omitempty"` // nil for all clients
 }
 
-// reportRequest asks another node for its connected clients.
+// These calls ask another node for its connected clients.
+var (
+	clientsCall      = nodecall.Call[reportRequest, report]{Prefix: `{"mqttClients":{`, Plain: true}
+	groupClientsCall = nodecall.Call[reportRequest, report]{Prefix: `{"mqttGroupClients":{`, Plain: true}
+)
+
+// reportRequest has one field for each call.
 type reportRequest struct {
 	Query *clientQuery `json:"mqttClients,omitempty"`
 	// GroupQuery replaces Query if the query has a group, which an earlier build would ignore.
@@ -68,31 +73,26 @@ type report struct {
 	More    bool     `json:"more"`
 }
 
-// Reporter returns a function that answers other nodes' requests for this node's clients, and passes
-// all other requests to next.
-func Reporter(o Options, next actors.Reporter) actors.Reporter {
-	return func(request []byte) ([]byte, error) {
-		var in reportRequest
-		if json.Unmarshal(request, &in) != nil || in.Query == nil && in.GroupQuery == nil {
-			return next(request)
-		}
-		r, err := o.router()
-		if err != nil {
-			return nil, err
-		}
-		ctx, cancel := context.WithTimeout(context.Background(), reportTimeout)
-		defer cancel()
-		var out report
-		q := cmp.Or(in.Query, in.GroupQuery)
-		err = o.withMembers(ctx, q, func() error {
-			out = o.report(r, q)
-			return nil
-		})
-		if err != nil {
-			return nil, err
-		}
-		return rest.Marshal(out), nil
+// Calls returns the handlers for other nodes' requests for this node's clients.
+func Calls(o Options) nodecall.Router {
+	return nodecall.Router{clientsCall.Handle(o.answer), groupClientsCall.Handle(o.answer)}
+}
+
+func (o *Options) answer(in reportRequest) (out report, err error) {
+	r, err := o.router()
+	if err != nil {
+		return report{}, err
 	}
+
+	ctx, cancel := context.WithTimeout(context.Background(), reportTimeout)
+	defer cancel()
+
+	q := cmp.Or(in.Query, in.GroupQuery)
+	err = o.withMembers(ctx, q, func() error {
+		out = o.report(r, q)
+		return nil
+	})
+	return out, err
 }
 
 func (o *Options) report(r *router.Router, q *clientQuery) report {
@@ -181,23 +181,21 @@ func (h *handlers) findClients(ctx context.Context, r *router.Router, q *clientQ
 
 // collect returns the reports of all nodes, and the names of the nodes that sent none.
 func (h *handlers) collect(ctx context.Context, r *router.Router, q *clientQuery) (reports []report, missing []string, err error) {
-	request := reportRequest{Query: q}
+	call, request := clientsCall, reportRequest{Query: q}
 	if q.Group != nil {
-		request = reportRequest{GroupQuery: q}
+		call, request = groupClientsCall, reportRequest{GroupQuery: q}
 	}
-	var others [][]byte
+
+	var others []report
 	var asking sync.WaitGroup
-	asking.Go(func() { others, missing = h.Peers.CollectReports(ctx, rest.Marshal(request)) })
+	asking.Go(func() { others, missing, err = call.AskAll(ctx, h.Peers, request) })
 	reports = []report{h.report(r, q)}
 	asking.Wait()
-	for _, body := range others {
-		var node report
-		if err := json.Unmarshal(body, &node); err != nil {
-			return nil, nil, unavailable(fmt.Errorf("cannot decode another node's list of MQTT clients; check that all nodes run the same version: %w", err))
-		}
-		reports = append(reports, node)
+
+	if err != nil {
+		return nil, nil, unavailable(fmt.Errorf("cannot decode another node's list of MQTT clients; check that all nodes run the same version: %w", err))
 	}
-	return reports, missing, nil
+	return append(reports, others...), missing, nil
 }
 
 // parseClientQuery returns the query of a request, and the state of the clients that it wants, or "".

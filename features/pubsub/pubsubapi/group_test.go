@@ -16,7 +16,7 @@ func TestEveryNodeAppliesTheGroupToItsClients(t *testing.T) {
 	g.connect(g.second, deviceHello("in-2/module"))
 	g.connect(g.second, deviceHello("out-2"))
 	g.connect(g.second, userHello("another-user"))
-	g.peer = Reporter(Options{Router: func() *router.Router { return g.second }, Groups: groups}, nil)
+	g.peer = Calls(Options{Router: func() *router.Router { return g.second }, Groups: groups})
 
 	h := handlers{Options: Options{Peers: g, Groups: groups}}
 	q := &clientQuery{Limit: 10, Group: &groupQuery{Condition: "tags.a", User: "ana"}}

@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/apitest"
 	"github.com/gemello/gemello/api/rest"
@@ -17,6 +16,7 @@ import (
 	"github.com/gemello/gemello/features/pubsub/state"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
 	"github.com/gemello/gemello/internal/mqtttopic"
+	"github.com/gemello/gemello/internal/nodecall"
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/logtest"
@@ -26,7 +26,7 @@ import (
 type rig struct {
 	*apitest.AdminClient
 	first, second *router.Router
-	peer          actors.Reporter // nil while node-2 does not answer
+	peer          nodecall.Router // nil while node-2 does not answer
 	rights        oneFilter
 	audited       []string
 }
@@ -69,8 +69,7 @@ func newRig(t *testing.T) *rig {
 		return r
 	}
 	g := &rig{first: start("p1"), second: start("p2")}
-	g.peer = Reporter(Options{Router: func() *router.Router { return g.second }, Node: "node-2"},
-		func([]byte) ([]byte, error) { return nil, errors.New("unknown request") })
+	g.peer = Calls(Options{Router: func() *router.Router { return g.second }, Node: "node-2"})
 	g.AdminClient = serve(t, Options{
 		Router: func() *router.Router { return g.first }, Rights: &g.rights, Node: "node-1", Peers: g, Audit: g.audit,
 		Now: func() time.Time { return time.Now().Add(time.Hour) }, // so that messages can have expired
@@ -80,7 +79,7 @@ func newRig(t *testing.T) *rig {
 
 func (g *rig) CollectReports(_ context.Context, request []byte) (reports [][]byte, missing []string) {
 	if g.peer != nil {
-		if body, err := g.peer(request); err == nil {
+		if body, err := g.peer.Answer(request); err == nil {
 			return [][]byte{body}, nil
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/features/pubsub/router"
 	"github.com/gemello/gemello/features/pubsub/state"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
+	"github.com/gemello/gemello/internal/nodecall"
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/internal/users"
 )
@@ -22,11 +23,6 @@ const maxPageBytes = 2 << 20
 
 // turnOn is what the routes say without the broker.
 const turnOn = "the MQTT broker is off; to turn it on, set mqtt.broker to true on every node, or start the nodes with --mqtt.broker"
-
-// Peers reaches the other nodes of a cluster. [actors.Node] describes the method.
-type Peers interface {
-	CollectReports(ctx context.Context, request []byte) (reports [][]byte, missing []string)
-}
 
 // Rights decides which topics a user may use.
 type Rights interface {
@@ -44,7 +40,7 @@ type Options struct {
 	Rights   Rights
 	Groups   group.Finder
 	Node     string // this node's name
-	Peers    Peers
+	Peers    nodecall.Peers
 	// Audit returns when the records are durable in the audit trail.
 	Audit func(context.Context, ...device.SettingChange) error
 	Now   func() time.Time

@@ -3,7 +3,6 @@ package leader
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -11,17 +10,22 @@ import (
 
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/nodecall"
 )
 
 const (
 	// callTimeout bounds a call, which may have to wait for a new leader. attemptTimeout bounds each attempt.
 	callTimeout    = 20 * time.Second
 	attemptTimeout = 5 * time.Second
+	// maxCallPause is the longest pause between two attempts.
+	maxCallPause = 500 * time.Millisecond
 )
 
 // The operations. Each one can be repeated without harm.
 const opStatus, opRequest, opCancel = "status", "request", "cancel"
+
+// leaderCall reaches the service of the node that runs the repairs.
+var leaderCall = nodecall.Call[call, answer]{Prefix: `{"repairs":`}
 
 // call is a call of the leader. Its JSON is sent between nodes, as is that of an answer.
 type call struct {
@@ -45,33 +49,31 @@ func (s *Service) ask(ctx context.Context, c call) (*pipelineapi.RepairStatus, e
 	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	retry := pause.Backoff{First: 25 * time.Millisecond, Max: 500 * time.Millisecond}
-	for {
-		switch a := s.attempt(ctx, c, attemptTimeout); {
-		case a.Refusal != "":
-			return nil, fmt.Errorf("%s%.0w", a.Refusal, device.ErrArgument)
-		case !a.Retry:
-			return cmp.Or(a.Statuses[c.Pipeline], &pipelineapi.RepairStatus{}), nil
-		case !retry.Wait(ctx):
-			reason := cmp.Or(a.Failure, "their node is starting, or another node is taking over")
-			return nil, fmt.Errorf("the repairs do not answer: %s; try again later%.0w", reason, device.ErrUnavailable)
-		}
+
+	var a answer
+	nodecall.Repeat(ctx, maxCallPause, func() (done bool) {
+		a = s.attempt(ctx, c, attemptTimeout)
+		return !a.Retry
+	})
+
+	switch {
+	case a.Refusal != "": // the leader has rejected the call itself
+		return nil, fmt.Errorf("%s%.0w", a.Refusal, device.ErrArgument)
+	case a.Retry: // no leader has taken the call in time
+		reason := cmp.Or(a.Failure, "their node is starting, or another node is taking over")
+		return nil, fmt.Errorf("the repairs do not answer: %s; try again later%.0w", reason, device.ErrUnavailable)
 	}
+	return cmp.Or(a.Statuses[c.Pipeline], &pipelineapi.RepairStatus{}), nil
 }
 
-func (s *Service) attempt(ctx context.Context, c call, timeout time.Duration) (a answer) {
+func (s *Service) attempt(ctx context.Context, c call, timeout time.Duration) answer {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	if s.o.AskLeader == nil {
 		return s.answerHere(ctx, c)
 	}
-	body, err := json.Marshal(c)
-	if err == nil {
-		body, err = s.o.AskLeader(ctx, body)
-	}
-	if err == nil {
-		err = json.Unmarshal(body, &a)
-	}
+
+	a, err := leaderCall.Ask(ctx, s.o.AskLeader, c)
 	if err != nil {
 		s.o.Logger.Debug("cannot reach the node that runs the repairs", "err", err)
 		return answer{Retry: true}
@@ -79,16 +81,13 @@ func (s *Service) attempt(ctx context.Context, c call, timeout time.Duration) (a
 	return a
 }
 
-// Answer answers a call of any node's service. It returns false if the body is of another kind.
-func (s *Service) Answer(body []byte) (reply []byte, ok bool, err error) {
-	var c call
-	if json.Unmarshal(body, &c) != nil || c.Op == "" {
-		return nil, false, nil //nolint:nilerr // another feature can decode the body
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), attemptTimeout)
-	defer cancel()
-	reply, err = json.Marshal(s.answerHere(ctx, c))
-	return reply, true, err
+// Calls returns the handler for the calls of any node's service.
+func (s *Service) Calls() nodecall.Router {
+	return nodecall.Router{leaderCall.Handle(func(c call) (answer, error) {
+		ctx, cancel := context.WithTimeout(context.Background(), attemptTimeout)
+		defer cancel()
+		return s.answerHere(ctx, c), nil
+	})}
 }
 
 func (s *Service) answerHere(ctx context.Context, c call) answer {

@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/hub/pastsql"
+	"github.com/gemello/gemello/internal/nodecall"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sql/past/recompute"
@@ -31,8 +32,8 @@ type Options struct {
 	Compile func(context.Context, pipeline.Definition) (*recompute.Pipeline, error)
 	// Compute is [recompute.Pipeline.Run], unless a test wraps that method.
 	Compute func(*recompute.Pipeline, context.Context, recompute.Piece, recompute.Options, func(recompute.Change) error) (recompute.Outcome, error)
-	// AskLeader passes a call to the leader's [Service.Answer]. It is nil outside a cluster.
-	AskLeader func(ctx context.Context, call []byte) ([]byte, error)
+	// AskLeader passes a call to the leader's [Service.Calls]. It is nil outside a cluster.
+	AskLeader nodecall.Target
 	Now       func() time.Time // follows the log's clock
 	// Trouble returns why the node cannot write to its disk, or nil if it can.
 	Trouble    func() error

@@ -2,9 +2,9 @@ package store
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/ingest/mapping"
+	"github.com/gemello/gemello/internal/nodecall"
 	"github.com/gemello/gemello/internal/pause"
 )
 
@@ -31,7 +32,15 @@ const (
 // the message, so the metric leaves it out.
 const Unmatched = "unmatched"
 
-const reportRequest = `{"sensorRules":true}`
+// countsCall asks another node for its counts.
+var countsCall = nodecall.Call[countsRequest, nodeCounts]{Prefix: `{"sensorRules":true`}
+
+type countsRequest struct {
+	Rules bool `json:"sensorRules"`
+}
+
+// nodeCounts are the counts of one node, by rule and outcome.
+type nodeCounts map[string]map[string]Count
 
 // Count describes the messages with one outcome, since the rule was changed or the nodes started.
 type Count struct {
@@ -72,30 +81,31 @@ func (b *batch) count(r *rule, outcome, name string, err error) {
 	r.counts[outcome] = c
 }
 
-// Answer returns this node's counts by rule, if that is what another node requests.
-func (s *Store) Answer(request []byte) (answer []byte, ok bool, err error) {
-	if string(request) != reportRequest {
-		return nil, false, nil
-	}
+// Calls returns the handler for other nodes' requests for this node's counts.
+func (s *Store) Calls() nodecall.Router {
+	return nodecall.Router{countsCall.Handle(func(countsRequest) (nodeCounts, error) { return s.ownCounts(), nil })}
+}
+
+// ownCounts returns a copy of this node's counts. The copy shares the lists of names, which are only
+// ever replaced.
+func (s *Store) ownCounts() nodeCounts {
 	s.counting.Lock()
 	defer s.counting.Unlock()
-	all := map[string]map[string]Count{}
+
+	all := nodeCounts{}
 	for name, r := range s.current.Load().rules {
-		all[name] = r.counts
+		all[name] = maps.Clone(r.counts)
 	}
-	answer, err = json.Marshal(all)
-	return answer, true, err
+	return all
 }
 
 // Status describes all rules, sorted by name. It also returns the nodes whose counts are missing.
 func (s *Store) Status(ctx context.Context) (all []Status, silent []string, err error) {
 	err = s.catchUp(ctx)
-	answers, silent := s.node.CollectReports(ctx, []byte(reportRequest))
-	own, _, _ := s.Answer([]byte(reportRequest)) // counts always encode
-	reports := make([]map[string]map[string]Count, len(answers)+1)
-	for i, answer := range append(answers, own) {
-		_ = json.Unmarshal(answer, &reports[i]) // an unreadable answer adds nothing
-	}
+
+	reports, silent, _ := countsCall.AskAll(ctx, s.node, countsRequest{Rules: true}) // an unreadable answer adds nothing
+	reports = append(reports, s.ownCounts())
+
 	for _, r := range s.current.Load().sorted() {
 		sum := map[string]Count{}
 		for _, report := range reports {

@@ -288,7 +288,7 @@ func TestNodesShareTheLimitAndTheStatus(t *testing.T) {
 	rigs[0].apply(zigbee(3))
 	var senders sync.WaitGroup
 	for i, r := range rigs {
-		r.node.SetReporter(actors.Reporter(nil).After(r.Answer))
+		r.node.SetReporter(r.Calls().Answer)
 		r.must(r.catchUp(t.Context()))
 		senders.Go(func() { r.send("gw", fmt.Sprint("z/a", i), fmt.Sprint("z/b", i)) })
 	}

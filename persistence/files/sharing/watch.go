@@ -3,7 +3,6 @@ package sharing
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -60,7 +59,7 @@ type Options struct {
 	// must not block.
 	Peers func() []Peer
 	// Ask calls [Watch.Report] on the other nodes and returns the reports that it receives.
-	Ask    func(context.Context) [][]byte
+	Ask    func(context.Context) []Report
 	Logger *slog.Logger     // nil discards
 	Now    func() time.Time // nil is time.Now
 }
@@ -96,10 +95,10 @@ type result struct {
 	shared  bool
 }
 
-// report is what nodes send each other.
-type report struct {
+// Report is what nodes send each other.
+type Report struct {
 	Node   string `json:"node"`
-	Marker string `json:"marker,omitempty"` // "" if the node uses an external storage account
+	Marker string `json:"marker,omitempty"` // "" if the node has no directory, as with an external storage account
 }
 
 // New returns a Watch that has not checked any node yet.
@@ -115,15 +114,12 @@ func New(o Options) *Watch {
 }
 
 // Report creates this node's marker if it is missing, and returns the report for another node.
-func (w *Watch) Report() ([]byte, error) {
+func (w *Watch) Report() (Report, error) {
 	if err := w.o.Store.PlaceMarker(w.marker); err != nil {
-		return nil, fmt.Errorf("cannot create the marker file in %s that shows whether the nodes share their file storage: %w", w.o.Setting, err)
+		return Report{}, fmt.Errorf("cannot create the marker file in %s that shows whether the nodes share their file storage: %w", w.o.Setting, err)
 	}
-	return json.Marshal(report{w.o.Node, w.marker})
+	return Report{Node: w.o.Node, Marker: w.marker}, nil
 }
-
-// ReportWithoutDirectory returns the report of a node that uses an external storage account.
-func ReportWithoutDirectory(node string) ([]byte, error) { return json.Marshal(report{Node: node}) }
 
 // Status is the result of the checks.
 type Status struct {
@@ -227,12 +223,8 @@ func (w *Watch) isDue(peers []Peer) bool {
 }
 
 // check looks for the marker in each report. A node that sent no report keeps its earlier result.
-func (w *Watch) check(peers []Peer, reports [][]byte) {
-	for _, body := range reports {
-		var r report
-		if json.Unmarshal(body, &r) != nil {
-			continue
-		}
+func (w *Watch) check(peers []Peer, reports []Report) {
+	for _, r := range reports {
 		at := slices.IndexFunc(peers, func(p Peer) bool { return p.Node == r.Node })
 		shared, err := w.o.Store.HasMarker(r.Marker)
 		if at < 0 || err != nil { // A failing disk says nothing about the other node.

@@ -18,7 +18,7 @@ type node struct {
 	*Watch
 	t      *testing.T
 	peers  []Peer
-	report func() ([]byte, error) // of b; nil if b does not answer
+	report func() (Report, error) // of b; nil if b does not answer
 	asks   int
 	now    time.Time
 	log    strings.Builder
@@ -43,15 +43,15 @@ func newNode(t *testing.T, dir string, assumeShared bool) *node {
 	return n
 }
 
-func (n *node) ask(context.Context) [][]byte {
+func (n *node) ask(context.Context) []Report {
 	if n.asks++; n.report == nil {
 		return nil
 	}
-	body, err := n.report()
+	report, err := n.report()
 	if err != nil {
 		n.t.Fatal(err)
 	}
-	return [][]byte{body}
+	return []Report{report}
 }
 
 // startPeer starts a new process of node b on a directory.
@@ -118,7 +118,7 @@ func TestAConfiguredDirectoryIsSharedUntilDisproven(t *testing.T) {
 	n.expect(false, recheckAfter, "after the node's volume has changed")
 	n.startPeer("b-5", dir)
 	n.expect(true, 0, "after the volume was mounted again")
-	n.peers, n.report = []Peer{{"b", "b-6"}}, func() ([]byte, error) { return ReportWithoutDirectory("b") }
+	n.peers, n.report = []Peer{{"b", "b-6"}}, func() (Report, error) { return Report{Node: "b"}, nil }
 	n.expect(false, retryAfter, "with a node that uses an external account")
 	n.peers = nil
 	n.expect(true, 0, "after the node has left")
