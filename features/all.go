@@ -45,22 +45,33 @@ type Options struct {
 
 // All returns the features of the product, in the order in which a node opens them. If two features
 // claim the same request on the HTTPS port, the earlier feature gets it.
+//
+// The features of one list are connected with each other, so each node needs its own list.
 func All(o Options) []hub.Feature {
+	// Some features need each other, so they get methods of these values. The methods have their results
+	// once the offering feature is open.
+	var (
+		broker  pubsub.Exports
+		outputs delivery.Exports
+		types   devicetypes.Exports
+		rules   alarms.Exports
+	)
+
 	return []hub.Feature{
 		certificates.Feature(), // before provisioning, which needs Parts.Issuer
 		provisioning.Feature(),
 		updates.Feature(o.Hawkbit),
 		gateways.Feature(o.Gateway, o.Batches),
-		pubsub.Feature(o.MQTT), // before delivery, whose MQTT sinks need Parts.MQTT
+		pubsub.Feature(&broker, o.MQTT), // before delivery, whose MQTT sinks need the broker
 		schemaregistry.Feature(),
-		delivery.Feature(o.Sink),
-		history.Feature(o.History),
+		delivery.Feature(&outputs, delivery.Needs{MQTT: broker.Publisher, Announcer: rules.Announcer, Fields: types.Fields, Units: types.Units}, o.Sink),
+		history.Feature(history.Needs{Types: types.Stored, Fields: types.Fields}, o.History),
 		dashboards.Feature(),
 		sso.Feature(),
 		sensors.Feature(),
-		devicetypes.Feature(), // before alarms, which need Parts.RuleWarnings
-		alarms.Feature(o.Alarms),
-		postgres.Feature(),        // after history, which sets Parts.Past
-		repair.Feature(o.Repairs), // likewise
+		devicetypes.Feature(&types), // this and the following features need Parts.Past, which history sets
+		alarms.Feature(&rules, alarms.Needs{SinkProblems: outputs.SinkProblems, RuleWarnings: types.RuleWarnings, Units: types.Units}, o.Alarms),
+		postgres.Feature(),
+		repair.Feature(repair.Needs{Types: types.Stored}, o.Repairs),
 	}
 }

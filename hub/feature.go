@@ -12,8 +12,6 @@ import (
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/api/topicapi"
-	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/device/group/protect"
 	"github.com/gemello/gemello/device/issuance"
 	"github.com/gemello/gemello/device/resource"
@@ -24,7 +22,6 @@ import (
 	"github.com/gemello/gemello/ingest/amqp"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
 	"github.com/gemello/gemello/internal/nodecall"
-	"github.com/gemello/gemello/persistence/history"
 )
 
 // Feature is a part of the product that plugs into a node from above, such as provisioning. This
@@ -61,7 +58,8 @@ func OwnedTopics(features []Feature, hub string) (topics []backup.OwnedTopic) {
 	return topics
 }
 
-// Hooks are what a feature adds to a node. Every field is optional.
+// Hooks are what a feature adds to a node. Every field is optional. A value that only another feature
+// needs is no hook: package features passes it as an argument.
 type Hooks struct {
 	// AdminRoutes returns routes of the admin API. An edge gateway refuses each route that does not
 	// set [rest.Route.OnGateway].
@@ -74,23 +72,10 @@ type Hooks struct {
 	AMQP func(*amqp.Options)
 	// Broker passes messages between MQTT clients. Only one feature may have a broker.
 	Broker bus.Broker
-	// MQTT becomes [Parts.MQTT] for the features that are opened later. Only one feature may set it.
-	MQTT bus.Publisher
 	// Issuer becomes [Parts.Issuer] for the features that are opened later. Only one feature may set it.
 	Issuer issuance.Issuer
-	// Announcer and SinkProblems become the [Parts] of those names. Only one feature may set each.
-	Announcer    alarm.Announcer
-	SinkProblems func(ctx context.Context, names []string) map[string]string
-	// RuleWarnings becomes [Parts.RuleWarnings] for the features that are opened later. Only one feature may set it.
-	RuleWarnings func(alarm.Rule) []string
-	// Fields returns the fields of device types, for [Parts.DeclaredFields]. Only one feature may set it.
-	Fields func() []history.Field
-	// Units returns [alarm.Device.Units] for a device, for [Parts.DescribeDevices]. Only one feature may set it.
-	Units func(deviceID string, twin *device.Twin) map[string]string
 	// Writable becomes [api.AdminOptions.Writable]. Only one feature may set it.
 	Writable api.WritableFields
-	// Types becomes [Parts.Types]. Only one feature may set it.
-	Types pastsql.Types
 	// SignOn lets people sign in through an identity provider. Only one feature may set it.
 	SignOn *access.SignOn
 	// Registrar answers the devices that register. Only one feature may have a registrar.
@@ -137,10 +122,14 @@ type Hooks struct {
 // exclusive returns the sorted names of the hooks that h sets and that only one feature may set.
 func (h *Hooks) exclusive() (names []string) {
 	for name, set := range map[string]bool{
-		"Broker": h.Broker != nil, "MQTT": h.MQTT != nil, "Issuer": h.Issuer != nil, "SignOn": h.SignOn != nil,
-		"Registrar": h.Registrar != nil, "Histories": h.Histories != nil, "Past": h.Past != nil,
-		"Announcer": h.Announcer != nil, "SinkProblems": h.SinkProblems != nil, "RuleWarnings": h.RuleWarnings != nil,
-		"Fields": h.Fields != nil, "Units": h.Units != nil, "Repairs": h.Repairs != nil, "Types": h.Types != nil, "Writable": h.Writable != nil,
+		"Broker":    h.Broker != nil,
+		"Histories": h.Histories != nil,
+		"Issuer":    h.Issuer != nil,
+		"Past":      h.Past != nil,
+		"Registrar": h.Registrar != nil,
+		"Repairs":   h.Repairs != nil,
+		"SignOn":    h.SignOn != nil,
+		"Writable":  h.Writable != nil,
 	} {
 		if set {
 			names = append(names, name)

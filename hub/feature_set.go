@@ -42,27 +42,6 @@ func openFeatures(list []Feature, parts *Parts) (featureSet, error) {
 		if h.Past != nil {
 			parts.Past, parts.Rewriter = h.Past, h.Rewriter
 		}
-		if h.RuleWarnings != nil {
-			parts.RuleWarnings = h.RuleWarnings
-		}
-		if h.Fields != nil {
-			parts.fields = h.Fields
-		}
-		if h.Units != nil {
-			parts.units = h.Units
-		}
-		if h.Types != nil {
-			parts.Types = h.Types
-		}
-		if h.MQTT != nil {
-			parts.MQTT = h.MQTT
-		}
-		if h.Announcer != nil {
-			parts.Announcer = h.Announcer
-		}
-		if h.SinkProblems != nil {
-			parts.SinkProblems = h.SinkProblems
-		}
 		if h.Issuer != nil {
 			parts.Issuer = h.Issuer
 		}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/access"
+	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/device/issuance"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/hub/topicadmin"
@@ -76,7 +77,7 @@ func TestAFeatureThatFailsToOpenClosesTheEarlierFeatures(t *testing.T) {
 func TestASecondProviderOfAnExclusiveHookIsRefused(t *testing.T) {
 	for hook, hooks := range map[string]Hooks{
 		"Broker":    {Broker: struct{ bus.Broker }{}},
-		"MQTT":      {MQTT: struct{ bus.Publisher }{}},
+		"Repairs":   {Repairs: struct{ pipelineapi.Repairs }{}},
 		"Issuer":    {Issuer: struct{ issuance.Issuer }{}},
 		"SignOn":    {SignOn: &access.SignOn{}},
 		"Registrar": {Registrar: struct{ ingest.Registrar }{}},

@@ -9,8 +9,6 @@ import (
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/lead"
 	"github.com/gemello/gemello/actors/schemastore"
-	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/device/group/protect"
@@ -22,13 +20,11 @@ import (
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/hub/topicread"
 	"github.com/gemello/gemello/ingest"
-	"github.com/gemello/gemello/ingest/mqtt/bus"
 	"github.com/gemello/gemello/internal/outage"
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/files"
 	"github.com/gemello/gemello/persistence/files/sharing"
-	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sinks/rows"
 )
 
@@ -73,24 +69,9 @@ type Parts struct {
 	Past pastsql.Service
 	// Rewriter replaces the readings of past messages. It is set together with Past.
 	Rewriter pastsql.Rewriter
-	// MQTT publishes to MQTT subscribers. It is nil without the setting mqtt.broker, and until the feature
-	// that sets [Hooks.MQTT] is open.
-	MQTT bus.Publisher
-	// Types applies device types to stored messages. It is nil until the feature that sets [Hooks.Types] is open.
-	Types pastsql.Types
 	// Issuer issues the certificates of devices. It is nil on an edge gateway, and until the feature that
 	// sets [Hooks.Issuer] is open.
 	Issuer issuance.Issuer
-	// Announcer tells alarm sinks what they have missed, and SinkProblems returns why some of the named alarm
-	// sinks do not deliver. Each is nil until the feature that sets the hook of that name is open.
-	Announcer    alarm.Announcer
-	SinkProblems func(ctx context.Context, names []string) map[string]string
-	// RuleWarnings returns what could keep an alarm rule from seeing its values. It is nil until the feature
-	// that sets [Hooks.RuleWarnings] is open.
-	RuleWarnings func(alarm.Rule) []string
-
-	fields func() []history.Field                       // see [Hooks.Fields]
-	units  func(string, *device.Twin) map[string]string // see [Hooks.Units]
 }
 
 func (n *nodeServers) parts(access *admission.Hub) *Parts {
@@ -113,15 +94,6 @@ func (p *Parts) FindTopic(ctx context.Context, topic string) error {
 // DeclaredColumns returns the columns of a topic that are known without reading a record.
 func (p *Parts) DeclaredColumns(topic string) []rows.Column {
 	return topicread.DeclaredColumns(p.Actors, p.Config.Hub, topic)
-}
-
-// DeclaredFields returns the fields of all device types, apart from points. A name may occur in several types.
-// A feature may call DeclaredFields only after all features are open.
-func (p *Parts) DeclaredFields() []history.Field {
-	if p.fields == nil {
-		return nil
-	}
-	return p.fields()
 }
 
 // ApplySection calls apply for a section of the configuration, and records that the section was

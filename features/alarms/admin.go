@@ -37,7 +37,7 @@ func logClock(p *hub.Parts) func() time.Time {
 	}
 }
 
-func newRegistry(p *hub.Parts) *rules.Registry {
+func newRegistry(p *hub.Parts, needs Needs) *rules.Registry {
 	shared := p.Actors.SharedSettings()
 	var registry *rules.Registry
 	registry = rules.New(rules.Options{
@@ -71,7 +71,7 @@ func newRegistry(p *hub.Parts) *rules.Registry {
 		Upgraded:      func(what string) error { return p.Actors.CheckLevel(claims.AlarmLifeLevel, what) },
 		UpgradedFully: func(what string) error { return p.Actors.CheckLevel(actors.LevelSnapshots, what) },
 		Advise: func(ctx context.Context, rule alarm.Rule) []string {
-			return slices.Concat(advise(ctx, p, rule), adviseOnRepairs(p, rule.Topic), adviseOnLatest(ctx, p, rule), adviseOnMemory(ctx, p, rule, registry.List()))
+			return slices.Concat(advise(ctx, p, needs, rule), adviseOnRepairs(p, rule.Topic), adviseOnLatest(ctx, p, rule), adviseOnMemory(ctx, p, rule, registry.List()))
 		},
 	})
 	return registry
@@ -123,12 +123,10 @@ func adviseOnMemory(ctx context.Context, p *hub.Parts, rule alarm.Rule, others [
 
 // advise returns the probable mistakes in a rule, judging by the recent records of its source and by
 // the twins. For a query's topic that has no rows yet, it looks at the query's columns.
-func advise(ctx context.Context, p *hub.Parts, rule alarm.Rule) []string {
+func advise(ctx context.Context, p *hub.Parts, needs Needs, rule alarm.Rule) []string {
 	sample, _ := p.Actors.Fields(ctx, conditions.Source(rule), pipeline.Payload{}) // a warning is not worth failing the request
 	warnings := append(conditions.Warnings(rule, sample), conditions.TwinWarnings(rule, someDevices(ctx, p.Actors.Registry))...)
-	if p.RuleWarnings != nil {
-		warnings = append(warnings, p.RuleWarnings(rule)...)
-	}
+	warnings = append(warnings, needs.RuleWarnings(rule)...)
 	if rule.ReadsDevices() || !rule.PerDevice() || sample != nil && sample.Records() > 0 {
 		return warnings
 	}
@@ -164,14 +162,15 @@ func someDevices(ctx context.Context, devices tryout.Devices) iter.Seq[*device.D
 }
 
 // addAdmin adds the hooks through which people manage alarms: the routes and the configuration.
-func addAdmin(p *hub.Parts, e *engine.Engine, registry *rules.Registry, hooks *hub.Hooks) {
+func addAdmin(p *hub.Parts, needs Needs, e *engine.Engine, registry *rules.Registry, hooks *hub.Hooks) {
 	shared := p.Actors.SharedSettings()
 	hooks.AdminRoutes = func(a *api.Admin) []rest.Route {
 		return append(alarmapi.Routes(alarmapi.Options{
 			Rules: registry, Engine: e, Log: p.Log, Topic: shared.AlarmTopic, SetTopic: p.Topics.SetAlarmTopic,
-			Audit: shared.Audit, AdmitSearch: a.AdmitSearch, Now: logClock(p), SinkProblems: p.SinkProblems,
+			Audit: shared.Audit, AdmitSearch: a.AdmitSearch, Now: logClock(p), SinkProblems: needs.SinkProblems,
 			WhySkipped: func(topic string) []string { return adviseOnRepairs(p, topic) },
-			Describe:   p.DescribeDevices, Groups: p.Groups, InGroup: func(g *group.Group) alarmapi.View { return e.In(g) },
+			Describe:   hub.Describer{Actors: p.Actors, Units: needs.Units}.Describe,
+			Groups:     p.Groups, InGroup: func(g *group.Group) alarmapi.View { return e.In(g) },
 		}), tryout.Routes(tryout.Options{Past: p.Past, Devices: p.Actors.Registry, Latest: latestOf(p), Endless: a.Endless})...)
 	}
 	hooks.TopicReaders = func(_ context.Context, topic string) (readers []topicapi.Reader) {

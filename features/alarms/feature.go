@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/device/latest"
 	"github.com/gemello/gemello/features/alarms/conditions"
 	"github.com/gemello/gemello/features/alarms/engine"
@@ -21,19 +22,31 @@ import (
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
+// Needs is what the feature uses of other features. All fields are required.
+type Needs struct {
+	// SinkProblems returns why some of the named alarm sinks do not deliver.
+	SinkProblems func(ctx context.Context, names []string) map[string]string
+	// RuleWarnings returns how device types could keep a rule from seeing its values.
+	RuleWarnings func(alarm.Rule) []string
+	// Units returns [alarm.Device.Units] for a device.
+	Units func(deviceID string, twin *device.Twin) map[string]string
+}
+
 // Feature returns the feature that runs alarm rules. If adapt is not nil, it changes the options of the
 // engine, for a fault test.
-func Feature(adapt func(*engine.Options)) hub.Feature {
+func Feature(exports *Exports, needs Needs, adapt func(*engine.Options)) hub.Feature {
 	gate := actors.Gate{Level: claims.AlarmLifeLevel, What: "remembered values, reminders and the manual clearing of alarms"}
 	return hub.Feature{Name: "alarms", Gates: []actors.Gate{gate}, Topics: topics, Open: func(p *hub.Parts) (*hub.Hooks, error) {
-		registry := newRegistry(p)
+		registry := newRegistry(p, needs)
 		var role *lead.Role
 		o := engineOptions(p, registry, func() bool { return role != nil && role.Leads() })
 		if adapt != nil {
 			adapt(&o)
 		}
 		e := engine.New(o)
-		hooks := &hub.Hooks{Announcer: e.Announce, TagReaders: []groups.Source{
+		exports.announcer = e.Announce
+
+		hooks := &hub.Hooks{TagReaders: []groups.Source{
 			groups.FromSettings(p.Actors.SharedSettings(), settings.AlarmRule, "alarm-rules", "the alarm rule", conditions.Tags),
 		}}
 		if !p.IsGateway() {
@@ -42,7 +55,7 @@ func Feature(adapt func(*engine.Options)) hub.Feature {
 			hooks.Calls = e.Calls()
 			hooks.Health = func() []api.Component { return health(e) }
 		}
-		addAdmin(p, e, registry, hooks)
+		addAdmin(p, needs, e, registry, hooks)
 		return hooks, nil
 	}}
 }

@@ -82,13 +82,14 @@ func checkStaysAlarmSink(values map[string][]byte, c *change, by device.Audit) e
 // inquire is the notice.Inquirer of all alarm sinks.
 func (k *sinkKinds) inquire(ctx context.Context, p *sinks.Partition, q alarm.Inquiry) (events []alarm.Event, end int64, err error) {
 	stored, err := definition.DecodeStored(k.Actors.Setting(settings.Sink + p.Sink))
-	if err != nil || stored.ID != p.SinkID || k.Announcer == nil { // a replaced sink must not speak for its successor
+	announce := k.needs.Announcer()
+	if err != nil || stored.ID != p.SinkID || announce == nil { // a replaced sink must not speak for its successor
 		return nil, 0, err
 	}
 	if stored.Definition.From == definition.FromNow {
 		q.Start = stored.Created
 	}
-	if events, err = k.Announcer(ctx, q); err != nil || len(events)+len(q.Sent) == 0 {
+	if events, err = announce(ctx, q); err != nil || len(events)+len(q.Sent) == 0 {
 		return nil, 0, err
 	}
 	ranges, err := k.Log.Offsets(ctx, p.Topic)
@@ -104,7 +105,7 @@ func (k *sinkKinds) conditionOf(name string) string {
 	return rule.Condition()
 }
 
-// alarmSinkProblems implements hub.Hooks.SinkProblems.
+// alarmSinkProblems implements [Exports.SinkProblems].
 func (m *Manager) alarmSinkProblems(ctx context.Context, names []string) map[string]string {
 	problems := map[string]string{}
 	for _, s := range m.List(ctx, func(name, _ string) bool { return slices.Contains(names, name) }) {

@@ -10,25 +10,40 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/api/topicapi"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/delivery/archive"
 	"github.com/gemello/gemello/features/delivery/sinkapi"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/ingest/mqtt/bus"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/action"
 	"github.com/gemello/gemello/sinks/definition"
 	"github.com/gemello/gemello/sinks/file"
 )
 
-// Feature returns the feature that delivers topics to sinks. If wrap is not nil, it replaces each
-// sink, for a fault test.
-func Feature(wrap func(definition.Sink, sinks.Sink) sinks.Sink) hub.Feature {
-	return hub.Feature{Name: "delivery", Open: func(p *hub.Parts) (*hub.Hooks, error) { return open(p, wrap) }}
+// Needs is what the feature uses of other features. All fields are required.
+type Needs struct {
+	// MQTT returns the way to MQTT subscribers, or nil. The feature calls it once, when it opens.
+	MQTT func() bus.Publisher
+	// Announcer returns the function that tells alarm sinks what they have missed, or nil.
+	Announcer func() alarm.Announcer
+	// Fields returns the fields of all device types.
+	Fields func() []history.Field
+	// Units returns [alarm.Device.Units] for a device.
+	Units func(deviceID string, twin *device.Twin) map[string]string
 }
 
-func open(p *hub.Parts, wrap func(definition.Sink, sinks.Sink) sinks.Sink) (*hub.Hooks, error) {
+// Feature returns the feature that delivers topics to sinks. If wrap is not nil, it replaces each
+// sink, for a fault test.
+func Feature(exports *Exports, needs Needs, wrap func(definition.Sink, sinks.Sink) sinks.Sink) hub.Feature {
+	return hub.Feature{Name: "delivery", Open: func(p *hub.Parts) (*hub.Hooks, error) { return open(p, exports, needs, wrap) }}
+}
+
+func open(p *hub.Parts, exports *Exports, needs Needs, wrap func(definition.Sink, sinks.Sink) sinks.Sink) (*hub.Hooks, error) {
 	folders, err := openArchive(p)
 	if err != nil {
 		return nil, err
@@ -38,7 +53,7 @@ func open(p *hub.Parts, wrap func(definition.Sink, sinks.Sink) sinks.Sink) (*hub
 	if err != nil {
 		return nil, err
 	}
-	kinds := &sinkKinds{Parts: p, archive: folders, appender: appender, actions: action.NewMetrics(p.Registerer)}
+	kinds := &sinkKinds{Parts: p, needs: needs, broker: needs.MQTT(), archive: folders, appender: appender, actions: action.NewMetrics(p.Registerer)}
 	o := Options{
 		Hub: p.Config.Hub, NodeName: p.Node, Node: p.Actors, Topics: p.Topics, Log: p.Log, Appender: appender, Sealer: p.Sealer,
 		Build: kinds.build, FindTopic: p.FindTopic, Gateway: p.IsGateway(), GroupTags: p.GroupTags, Schemas: p.Schemas,
@@ -61,13 +76,14 @@ func open(p *hub.Parts, wrap func(definition.Sink, sinks.Sink) sinks.Sink) (*hub
 		appender.Close()
 		return nil, err
 	}
+
 	kinds.manager = m
+	exports.manager = m
 	return &hub.Hooks{
 		AdminRoutes:  func(*api.Admin) []rest.Route { return sinkapi.Routes(m, p.Config.Hub) },
 		Health:       m.Components,
 		Calls:        append(m.calls(), folders.Calls()...),
 		TagWriters:   m.tagWriters,
-		SinkProblems: m.alarmSinkProblems,
 		TopicReaders: m.readersOf,
 		Resources:    []resource.Source{m.source(p.Config.Sinks)},
 		Configure:    func(ctx context.Context) error { return applySinks(ctx, p, m) },

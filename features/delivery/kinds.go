@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/features/delivery/archive"
 	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/ingest/mqtt/bus"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/action"
@@ -24,6 +25,8 @@ import (
 // sinkKinds holds what the kinds of sink need of a node.
 type sinkKinds struct {
 	*hub.Parts
+	needs    Needs         // only running sinks use them
+	broker   bus.Publisher // may be nil
 	archive  *archive.Archive
 	appender *eventlog.Appender
 	actions  *action.Metrics
@@ -54,19 +57,20 @@ func (k *sinkKinds) build(d definition.Sink) (sinks.Sink, error) {
 	case definition.KindEmail:
 		return email.New(d, email.Options{
 			Hub: k.Config.Hub, Hostname: k.Config.Hostnames[0], Console: k.AdminURL(), Private: k.Config.Routing.PrivateWebhooks,
-			Now: k.Clock.Now, Logger: k.Logger.With("sink", d.Name), Inquire: k.inquire, Devices: k.DescribeDevices, Condition: k.conditionOf,
+			Now: k.Clock.Now, Logger: k.Logger.With("sink", d.Name), Inquire: k.inquire, Condition: k.conditionOf,
+			Devices: hub.Describer{Actors: k.Actors, Units: k.needs.Units}.Describe,
 			Network: k.Network,
 		})
 	case definition.KindAction:
 		return action.New(d, action.Options{Hub: k.Actors, Metrics: k.actions, Logger: k.Logger, Now: k.Clock.Now})
 	case definition.KindMQTT:
-		return publish.New(d, publish.Options{Broker: k.MQTT, MaxMessage: hub.MQTTLimit(k.Config, k.Actors), Now: k.Clock.Now,
+		return publish.New(d, publish.Options{Broker: k.broker, MaxMessage: hub.MQTTLimit(k.Config, k.Actors), Now: k.Clock.Now,
 			Columns: func() []string { return fixedColumnNames(k.Actors, d.Topic) }})
 	case definition.KindKafka:
 		return kafka.New(d, kafka.Options{
 			Hub: k.Config.Hub, Log: k.Log, Guard: k.manager.guardOf(&d), Fields: k.manager.fieldsOf(d.Name),
 			Columns: func() []rows.Column {
-				return withDeviceTypes(columns(), k.Actors.Catalog.QueriesInto(d.Topic), k.DeclaredFields())
+				return withDeviceTypes(columns(), k.Actors.Catalog.QueriesInto(d.Topic), k.needs.Fields())
 			},
 			Private: k.Config.Routing.PrivateWebhooks, Network: k.Network, Now: k.Clock.Now, Logger: k.Logger.With("sink", d.Name),
 			Register: func(ctx context.Context, subject, schema string) (int, error) {

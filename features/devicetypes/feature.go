@@ -6,16 +6,13 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
-	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/device/resource"
-	"github.com/gemello/gemello/features/devicetypes/advice"
 	"github.com/gemello/gemello/features/devicetypes/catalog"
 	"github.com/gemello/gemello/features/devicetypes/driver/script"
 	"github.com/gemello/gemello/features/devicetypes/intake"
@@ -24,7 +21,6 @@ import (
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/groups"
 	"github.com/gemello/gemello/internal/pause"
-	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql/pipeline"
 )
 
@@ -35,11 +31,14 @@ const (
 )
 
 // Feature returns the feature. It must be opened after the feature that sets [hub.Hooks.Past].
-func Feature() hub.Feature {
-	return hub.Feature{Name: what, Gates: []actors.Gate{{Level: level, What: what}}, Open: open}
+func Feature(exports *Exports) hub.Feature {
+	return hub.Feature{
+		Name: what, Gates: []actors.Gate{{Level: level, What: what}},
+		Open: func(p *hub.Parts) (*hub.Hooks, error) { return open(p, exports) },
+	}
 }
 
-func open(p *hub.Parts) (*hub.Hooks, error) {
+func open(p *hub.Parts, exports *Exports) (*hub.Hooks, error) {
 	if p.Past == nil {
 		return nil, errors.New("no earlier feature reads the past")
 	}
@@ -66,22 +65,20 @@ func open(p *hub.Parts) (*hub.Hooks, error) {
 		},
 		Readers: func() ([]pipeline.Definition, []alarm.Stored) { return readers(shared) },
 	}
+
+	*exports = Exports{types: types, stored: rereads}
 	return &hub.Hooks{
-		Types: rereads,
 		AdminRoutes: func(a *api.Admin) []rest.Route {
 			o := options
 			o.Forward = a.Forward
 			return slices.Concat(rereads.Routes(), typeapi.Routes(o))
 		},
-		Resources:    []resource.Source{types.Source()},
-		Writable:     options.WritableFields,
-		Calls:        r.calls(),
-		TagReaders:   []groups.Source{groups.FromSettings(shared, catalog.Prefix, "types", "the device type", (*catalog.Stored).Tags)},
-		RuleWarnings: func(rule alarm.Rule) []string { return ruleWarnings(types.Current(), &rule) },
-		Fields:       func() []history.Field { return fields(types.Current()) },
-		Units:        func(id string, twin *device.Twin) map[string]string { return units(types.Current().Of(id, twin)) },
-		Health:       func() []api.Component { return health(types.Current()) },
-		Run:          func(ctx context.Context) { follow(ctx, types, in, p.Actors) },
+		Resources:  []resource.Source{types.Source()},
+		Writable:   options.WritableFields,
+		Calls:      r.calls(),
+		TagReaders: []groups.Source{groups.FromSettings(shared, catalog.Prefix, "types", "the device type", (*catalog.Stored).Tags)},
+		Health:     func() []api.Component { return health(types.Current()) },
+		Run:        func(ctx context.Context) { follow(ctx, types, in, p.Actors) },
 		Close: func() {
 			p.Actors.SetDrivers(nil)
 			in.Close()
@@ -113,37 +110,6 @@ func readers(s *settings.Settings) (running []pipeline.Definition, rules []alarm
 		}
 	}
 	return running, rules
-}
-
-func ruleWarnings(types *catalog.Set, rule *alarm.Rule) (warnings []string) {
-	for _, e := range types.Entries {
-		warnings = append(warnings, advice.ForRule(&e.Type, rule)...)
-	}
-	return warnings
-}
-
-// fields returns the fields of all types that can have a column in the history.
-func fields(types *catalog.Set) (all []history.Field) {
-	for _, e := range types.Entries {
-		for _, f := range e.Fields {
-			if t := history.FieldTypeOf(string(f.Kind)); t != 0 {
-				all = append(all, history.Field{Path: []string{f.Name}, Type: t})
-			}
-		}
-	}
-	return all
-}
-
-// units returns the units of a type, which may be nil, by the names of its fields in lower case.
-func units(e *catalog.Entry) map[string]string {
-	if e == nil {
-		return nil
-	}
-	all := map[string]string{}
-	for _, f := range e.Fields {
-		all[strings.ToLower(f.Name)] = f.Unit
-	}
-	return all
 }
 
 // health reports a type that the node cannot use, which does not affect the node's readiness.

@@ -22,6 +22,7 @@ import (
 	"github.com/gemello/gemello/features/history/topics"
 	"github.com/gemello/gemello/features/history/witness"
 	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/hub/setback"
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/persistence/history"
@@ -33,16 +34,24 @@ const scratchDir = "history-scratch"
 // bucketTimeout is how long a query that the log can answer waits for a bucket.
 const bucketTimeout = 2 * time.Second
 
+// Needs is what the feature uses of other features. All fields are required.
+type Needs struct {
+	// Types returns the service that applies device types to stored messages, or nil.
+	Types func() pastsql.Types
+	// Fields returns the fields of all device types.
+	Fields func() []history.Field
+}
+
 // Feature returns the feature that keeps and reads the history. If adapt is not nil, it changes the
 // options of the recorder, for a fault test.
-func Feature(adapt func(*recorder.Options)) hub.Feature {
+func Feature(needs Needs, adapt func(*recorder.Options)) hub.Feature {
 	return hub.Feature{
 		Name: "history", Gates: []actors.Gate{{Level: editLevel, What: editWhat}},
-		Open: func(p *hub.Parts) (*hub.Hooks, error) { return open(p, adapt) },
+		Open: func(p *hub.Parts) (*hub.Hooks, error) { return open(p, needs, adapt) },
 	}
 }
 
-func open(p *hub.Parts, adapt func(*recorder.Options)) (*hub.Hooks, error) {
+func open(p *hub.Parts, needs Needs, adapt func(*recorder.Options)) (*hub.Hooks, error) {
 	scratch := p.Data.Join(scratchDir)
 	if err := os.RemoveAll(scratch); err != nil {
 		return nil, fmt.Errorf("cannot remove the temporary files of the history: %w", err)
@@ -59,7 +68,7 @@ func open(p *hub.Parts, adapt func(*recorder.Options)) (*hub.Hooks, error) {
 	edit := editor{p: p, deleted: deletions.NewStore(p.Actors.SharedSettings()), whyOff: reason}
 	location := ""
 	if reason == "" {
-		k, err := openKeeper(p, registry, edit.deleted, rewriting, scratch, adapt)
+		k, err := openKeeper(p, needs, registry, edit.deleted, rewriting, scratch, adapt)
 		if err != nil {
 			return nil, err
 		}
@@ -77,7 +86,7 @@ func open(p *hub.Parts, adapt func(*recorder.Options)) (*hub.Hooks, error) {
 		hooks.Run = func(ctx context.Context) { watchInputs(ctx, p) }
 		warnOfUnusedFolder(p, nil)
 	}
-	queries, err := openQueries(p, reader.Hiding{Reader: reader.New(reading), Deleted: edit.deleted.Load}, registry, location, filepath.Join(scratch, "queries"))
+	queries, err := openQueries(p, needs, reader.Hiding{Reader: reader.New(reading), Deleted: edit.deleted.Load}, registry, location, filepath.Join(scratch, "queries"))
 	if err != nil {
 		return nil, err // the keeper has not done any I/O yet
 	}
@@ -86,7 +95,7 @@ func open(p *hub.Parts, adapt func(*recorder.Options)) (*hub.Hooks, error) {
 	rewriting.Facts, rewriting.Announce = witness.Store{Settings: p.Actors.SharedSettings()}, rewriting.announce
 	hooks.Calls = append(calls(p.Node, edit.keeper), queries.Running.Calls()...)
 	hooks.AdminRoutes = func(a *api.Admin) []rest.Route {
-		return slices.Concat(queries.Routes(a), statusapi.Routes(state, a.Endless), editapi.Routes(editapi.Options{Editor: edit, Types: p.Types, Now: queries.Options.Now, Endless: a.Endless}))
+		return slices.Concat(queries.Routes(a), statusapi.Routes(state, a.Endless), editapi.Routes(editapi.Options{Editor: edit, Types: needs.Types(), Now: queries.Options.Now, Endless: a.Endless}))
 	}
 	return hooks, nil
 }
@@ -95,7 +104,7 @@ func open(p *hub.Parts, adapt func(*recorder.Options)) (*hub.Hooks, error) {
 func memoryShare(p *hub.Parts) int64 { return min(max(p.Memory.Shares.Total/64, 2<<20), 16<<20) }
 
 // openKeeper returns the keeper of a node that has a history.
-func openKeeper(p *hub.Parts, registry *topics.Registry, deleted *deletions.Store, rewriting *rewriter, scratch string, adapt func(*recorder.Options)) (*keeper, error) {
+func openKeeper(p *hub.Parts, needs Needs, registry *topics.Registry, deleted *deletions.Store, rewriting *rewriter, scratch string, adapt func(*recorder.Options)) (*keeper, error) {
 	hubID, err := p.Actors.HubID()
 	if err != nil {
 		return nil, err
@@ -114,7 +123,7 @@ func openKeeper(p *hub.Parts, registry *topics.Registry, deleted *deletions.Stor
 	o := recorder.Options{
 		Log: p.Log, Hub: p.Config.Hub, Store: k.store, Sources: k.sources, Deleted: deleted.Known, MaxBytes: int64(p.Config.History.MaxBytes),
 		Announce: k.announceImport, Overlay: rewriting.correct, Facts: witness.Store{Settings: p.Actors.SharedSettings()}.Load,
-		Declared: p.DeclaredFields, Shared: p.OtherNodes != nil, BufferBytes: memoryShare(p), Logger: p.Logger, Registerer: p.Registerer,
+		Declared: needs.Fields, Shared: p.OtherNodes != nil, BufferBytes: memoryShare(p), Logger: p.Logger, Registerer: p.Registerer,
 	}
 	if adapt != nil {
 		adapt(&o)

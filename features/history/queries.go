@@ -24,7 +24,7 @@ import (
 
 // openQueries returns the service that reads the past. It may create the directory scratch, which
 // the node removes at each start.
-func openQueries(p *hub.Parts, stored reader.Hiding, histories *topics.Registry, location, scratch string) (*historyapi.Service, error) {
+func openQueries(p *hub.Parts, needs Needs, stored reader.Hiding, histories *topics.Registry, location, scratch string) (*historyapi.Service, error) {
 	limits, err := budget.New(budget.Options{
 		Memory: p.Memory.Shares.Total, MemoryShort: p.Memory.IsShort,
 		Scratch: scratch, KeepFree: int64(p.Config.Files.KeepFree), DiskFree: p.DiskFree,
@@ -51,10 +51,11 @@ func openQueries(p *hub.Parts, stored reader.Hiding, histories *topics.Registry,
 			return keeps(ctx, p, histories, source)
 		},
 		Stale: func(f history.Filter, s *history.Snapshot) []warning.Coded {
-			if p.Types == nil {
+			types := needs.Types()
+			if types == nil {
 				return nil
 			}
-			return p.Types.Warnings(f, s)
+			return types.Warnings(f, s)
 		},
 		// Arrival times come from the log's clock. If that clock is ahead, "now" must still include the
 		// newest messages.

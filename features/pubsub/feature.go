@@ -36,7 +36,7 @@ const startWait = time.Second
 
 // Feature returns the feature that passes messages between MQTT clients. If wrap is not nil, it replaces
 // the broker that the MQTT server uses, for a fault test.
-func Feature(wrap func(bus.Broker) bus.Broker) hub.Feature {
+func Feature(exports *Exports, wrap func(bus.Broker) bus.Broker) hub.Feature {
 	return hub.Feature{Name: "pubsub", Topics: topics, Open: func(p *hub.Parts) (*hub.Hooks, error) {
 		keeper := rights.New(rights.Options{
 			Hub: p.Config.Hub, Groups: p.Groups, AlarmTopic: p.Actors.SharedSettings().AlarmTopic,
@@ -49,6 +49,7 @@ func Feature(wrap func(bus.Broker) bus.Broker) hub.Feature {
 			var s *supervisor.Supervisor
 			role := p.Lead(lead.Job{Name: "mqtt broker", Run: func(ctx context.Context) { s.Sweep(ctx) }, StandsIn: p.Actors.StandsInForBroker})
 			s = supervisor.Start(supervisorOptions(p, keeper, role))
+			exports.publisher = s
 			hooks = brokerHooks(p, s, keeper)
 			if wrap != nil {
 				hooks.Broker = wrap(s)
@@ -107,7 +108,7 @@ func logTopic(c *config.Config) eventlog.TopicSpec {
 
 func brokerHooks(p *hub.Parts, s *supervisor.Supervisor, keeper *rights.Keeper) *hub.Hooks {
 	return &hub.Hooks{
-		Broker: s, MQTT: s, Run: keeper.Run, Close: s.Close,
+		Broker: s, Run: keeper.Run, Close: s.Close,
 		Health:    func() []api.Component { return []api.Component{health(s.Problem(), s.Loss(), s.Filler())} },
 		Configure: func(ctx context.Context) error { return configure(ctx, p, s) },
 		Floors:    map[string]hub.Floor{logTopic(p.Config).Name: {Oldest: s.Needed, Raise: s.HeldBack}},

@@ -11,17 +11,24 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/features/repair/leader"
 	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/persistence/backupfile"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sql/past/recompute"
 	"github.com/gemello/gemello/sql/pipeline"
 )
 
+// Needs is what the feature uses of other features. All fields are required.
+type Needs struct {
+	// Types returns the service that applies device types to stored messages, or nil.
+	Types func() pastsql.Types
+}
+
 // Feature returns the feature that repairs the rows of pipelines. If adapt is not nil, it changes the options
 // of the leader, for a fault test.
-func Feature(adapt func(*leader.Options)) hub.Feature {
+func Feature(needs Needs, adapt func(*leader.Options)) hub.Feature {
 	return hub.Feature{Name: "repairs", Topics: topics, Open: func(p *hub.Parts) (*hub.Hooks, error) {
-		o := options(p)
+		o := options(p, needs)
 		if adapt != nil {
 			adapt(&o)
 		}
@@ -49,7 +56,7 @@ type pipelines struct {
 	*streams.Runner
 }
 
-func options(p *hub.Parts) leader.Options {
+func options(p *hub.Parts, needs Needs) leader.Options {
 	o := leader.Options{
 		Log: p.Log, Hub: p.Config.Hub, Settings: p.Actors.SharedSettings(), Pipelines: pipelines{p.Actors.Catalog, p.Actors.Runner}, Past: p.Past,
 		Compile: func(ctx context.Context, d pipeline.Definition) (*recompute.Pipeline, error) {
@@ -60,8 +67,8 @@ func options(p *hub.Parts) leader.Options {
 			return recompute.Compile(d, known)
 		},
 		Compute: func(c *recompute.Pipeline, ctx context.Context, piece recompute.Piece, with recompute.Options, emit func(recompute.Change) error) (recompute.Outcome, error) {
-			if p.Types != nil {
-				with.Past.Outdated = p.Types.Outdated
+			if types := needs.Types(); types != nil {
+				with.Past.Outdated = types.Outdated
 			}
 			return c.Run(ctx, piece, with, emit)
 		},
