@@ -26,6 +26,7 @@ import (
 	"github.com/gemello/gemello/hub/setback"
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
 )
 
 // scratchDir is the directory in the data directory for files that are useless after a restart.
@@ -63,7 +64,7 @@ func open(p *hub.Parts, needs Needs, adapt func(*recorder.Options)) (*hub.Hooks,
 	var state statusapi.History = off(reason)
 	reading := reader.Options{
 		Log: p.Log, Hub: p.Config.Hub, CacheBytes: memoryShare(p), Facts: witness.Store{Settings: p.Actors.SharedSettings()}.Load,
-		Setback: func() history.Period { return setback.Lost(p.Actors.SharedSettings()) }, Overlay: rewriting.correct,
+		Setback: func() windows.Span { return setback.Lost(p.Actors.SharedSettings()) }, Overlay: rewriting.correct,
 	}
 	edit := editor{p: p, deleted: deletions.NewStore(p.Actors.SharedSettings()), whyOff: reason}
 	location := ""

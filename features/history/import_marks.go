@@ -25,14 +25,14 @@ func importReaders(p *hub.Parts) ([]catalog.Repairable, error) {
 }
 
 // announceImport implements [recorder.Options.Announce].
-func (k *keeper) announceImport(ctx context.Context, imported int64, spans []recorder.Span) error {
+func (k *keeper) announceImport(ctx context.Context, imported int64, spans []recorder.DeviceSpan) error {
 	shared := k.p.Actors.SharedSettings()
 	if err := shared.CatchUp(ctx); err != nil {
 		return err
 	}
 	err := witness.Store{Settings: shared}.Change(ctx, history.Devices, func(f *witness.Facts) {
 		for _, s := range spans {
-			f.Imported = f.Imported.Join(s.Period)
+			f.Imported.Extend(s.Span)
 		}
 	})
 	if err != nil {
@@ -42,7 +42,7 @@ func (k *keeper) announceImport(ctx context.Context, imported int64, spans []rec
 }
 
 // appendMarks starts the repairs for readings that were added or changed at a time.
-func appendMarks(ctx context.Context, p *hub.Parts, at int64, spans []recorder.Span) error {
+func appendMarks(ctx context.Context, p *hub.Parts, at int64, spans []recorder.DeviceSpan) error {
 	readers, err := importReaders(p)
 	if err != nil {
 		return err
@@ -56,10 +56,10 @@ func appendMarks(ctx context.Context, p *hub.Parts, at int64, spans []recorder.S
 }
 
 // marksOf returns the marks for those readings of an import that are within a pipeline's setting repair.
-func marksOf(r *catalog.Repairable, imported int64, spans []recorder.Span) (list []marks.Mark) {
+func marksOf(r *catalog.Repairable, imported int64, spans []recorder.DeviceSpan) (list []marks.Mark) {
 	oldest := windows.TickOfMillis(imported) - r.Repair
 	for _, s := range spans {
-		m := marks.Mark{Pipeline: r.Name, From: max(windows.TickOfMillis(s.From), oldest), To: windows.TickOfMillis(s.To) - 1}
+		m := marks.Mark{Pipeline: r.Name, From: max(s.First(), oldest), To: s.Last()}
 		if r.OwnTime { // only the query knows the event times
 			m.From, m.To = oldest, m.To+r.Early
 		}

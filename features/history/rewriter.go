@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/features/history/rewrite"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
 )
 
 // rewriter implements pastsql.Rewriter.
@@ -42,7 +43,7 @@ func (w *rewriter) lead(ctx context.Context) {
 }
 
 // correct is the attached overlay, for the parts of the history that are created before Attach is called.
-func (w *rewriter) correct(ctx context.Context, arrived history.Period) (read history.Reread, err error) {
+func (w *rewriter) correct(ctx context.Context, arrived windows.Span) (read history.Reread, err error) {
 	if w.overlay != nil {
 		read, err = w.overlay(ctx, arrived)
 	}
@@ -50,7 +51,7 @@ func (w *rewriter) correct(ctx context.Context, arrived history.Period) (read hi
 }
 
 // announce stores the new edition first, which also makes this node see the pipelines of other nodes.
-func (w *rewriter) announce(ctx context.Context, spans []recorder.Span) error {
+func (w *rewriter) announce(ctx context.Context, spans []recorder.DeviceSpan) error {
 	if err := w.p.Actors.SharedSettings().Put(ctx, deletions.Edited()); err != nil {
 		return err
 	}
@@ -66,9 +67,9 @@ func (w *rewriter) Followers() map[string][]string {
 	return all
 }
 
-func (w *rewriter) RepairAdvice(changed history.Period) (list []string) {
+func (w *rewriter) RepairAdvice(changed windows.Span) (list []string) {
 	all, _ := w.p.Actors.Catalog.Repairables() // the rewrite has reported the error
-	oldest := time.UnixMilli(changed.From - 1)
+	oldest := time.UnixMilli(changed.FromMillis() - 1)
 	for i := range all {
 		r := &all[i]
 		follows := r.Repair > 0 && w.p.Past.Now().Sub(oldest) <= r.Repair.Duration()

@@ -67,8 +67,8 @@ func (h handlers) request(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	wanted := pipelineapi.RepairRequest{From: time.UnixMilli(times.From), DryRun: body.DryRun, PresentTwins: body.PresentTwins}
-	if to := time.UnixMilli(times.To); to.Before(now) {
+	wanted := pipelineapi.RepairRequest{From: time.UnixMilli(times.FromMillis()), DryRun: body.DryRun, PresentTwins: body.PresentTwins}
+	if to := time.UnixMilli(times.ToMillis()); to.Before(now) {
 		wanted.To = to
 	}
 	// A repair copies the past of the sources into the results, and its counts describe both.

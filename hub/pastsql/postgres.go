@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/sql/past"
+	"github.com/gemello/gemello/windows"
 )
 
 // Postgres is the name of PostgreSQL's dialect.
@@ -33,7 +34,7 @@ func ParseDialect(name string) (postgres bool, err error) {
 const EndOfTime = "9999-12-31T23:59:59.999Z"
 
 // Everything is the default range in PostgreSQL's dialect. The query's WHERE selects the files.
-var Everything = Range{To: math.MaxInt64, Measured: true}
+var Everything = Range{Span: windows.SpanOfMillis(0, math.MaxInt64), Measured: true}
 
 // Table is a source under the name that it has in PostgreSQL's dialect.
 type Table struct{ Name, Source string }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql/past"
+	"github.com/gemello/gemello/windows"
 )
 
 // Forever is how long a source is kept if its records never expire.
@@ -20,7 +21,7 @@ type Repairs interface {
 	// Keeps returns how long a source is kept. The error wraps eventlog.ErrNoTopic if its topic is missing.
 	Keeps(ctx context.Context, source string) (Kept, error)
 	// Imported returns periods that contain the times of all imported readings in the history.
-	Imported(ctx context.Context) ([]history.Period, error)
+	Imported(ctx context.Context) ([]windows.Span, error)
 }
 
 // RepairPlace is the place of one query, with one worker at the lowest priority and without a time limit.

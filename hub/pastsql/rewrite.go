@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
 )
 
 // Rewriter replaces the readings of stored messages. It also works while the history is off.
@@ -17,18 +18,18 @@ type Rewriter interface {
 	Rewrite(ctx context.Context, r Rewrite) error
 	// RepairAdvice names the commands for the pipelines that do not follow by themselves. changed is the union
 	// of [Piece.Changed].
-	RepairAdvice(changed history.Period) []string
+	RepairAdvice(changed windows.Span) []string
 	// Followers returns the fields of devices that each pipeline with the setting repair reads, by pipeline.
 	Followers() map[string][]string
 	// Changed returns the union of [Piece.Changed] for all rewrites so far. The log keeps the old readings.
-	Changed(ctx context.Context) (history.Period, error)
+	Changed(ctx context.Context) (windows.Span, error)
 }
 
 // Rewrite describes a call of [Rewriter.Rewrite]. One goroutine calls its functions, all of which are required.
 type Rewrite struct {
-	Devices []string       // in ascending order; nil means all
-	Arrived history.Period // must have ended
-	DryRun  bool           // change nothing, and do not call Prepare
+	Devices []string     // in ascending order; nil means all
+	Arrived windows.Span // must have ended
+	DryRun  bool         // change nothing, and do not call Prepare
 	// Read gets each row of a piece once, in any order, apart from deleted rows. It also gets the rows of an
 	// earlier device with the same ID.
 	Read history.Reread
@@ -41,9 +42,9 @@ type Rewrite struct {
 
 // Piece is the part of a [Rewrite] that is committed at once. The pieces cover the whole period without a gap.
 type Piece struct {
-	Arrived history.Period
+	Arrived windows.Span
 	// Changed has the old and the new times of the changed readings. It is zero if there are none.
-	Changed history.Period
+	Changed windows.Span
 	// Damaged has the names of the files that could not be read. Their rows keep their readings.
 	Damaged []string
 	// Rows and RowsLeft estimate the rows of all devices in this piece and in the pieces that follow.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/pasttime"
+	"github.com/gemello/gemello/windows"
 )
 
 // defaultSpan is the length of a range whose start is not given.
@@ -18,9 +19,9 @@ const defaultSpan = 24 * time.Hour
 // seconds, or a date without its dashes, and would silently select a range in 1970.
 const minMillis, maxMillis = 100_000_000_000, 253_402_300_799_999
 
-// Range is the times [from, to), in Unix milliseconds.
+// Range is the times that a query reads, in whole milliseconds.
 type Range struct {
-	From, To int64
+	windows.Span
 	// Measured says that the times are those of measurement, and not those of arrival.
 	Measured bool
 	// Arrival says that the user has asked for the arrival time. With neither, the rows of windows in a topic
@@ -40,19 +41,23 @@ func ParseBy(text string) (measured bool, err error) {
 }
 
 // ParseRange parses the parameters from and to, either of which may be empty.
-func ParseRange(from, to string, now time.Time) (r Range, err error) {
-	if r.To, err = parseTime("to", cmp.Or(to, "now"), now); err != nil {
-		return r, err
+func ParseRange(from, to string, now time.Time) (Range, error) {
+	end, err := parseTime("to", cmp.Or(to, "now"), now)
+	if err != nil {
+		return Range{}, err
 	}
-	if from == "" {
-		r.From = max(r.To-defaultSpan.Milliseconds(), 0)
-	} else if r.From, err = parseTime("from", from, now); err != nil {
-		return r, err
+
+	start := max(end-defaultSpan.Milliseconds(), 0)
+	if from != "" {
+		if start, err = parseTime("from", from, now); err != nil {
+			return Range{}, err
+		}
 	}
-	if r.To < r.From {
-		return r, fmt.Errorf("%w: the range ends at %s, before it begins at %s; choose a 'from' that is earlier than 'to'", device.ErrArgument, AppendTime(nil, r.To), AppendTime(nil, r.From))
+
+	if end < start {
+		return Range{}, fmt.Errorf("%w: the range ends at %s, before it begins at %s; choose a 'from' that is earlier than 'to'", device.ErrArgument, AppendTime(nil, end), AppendTime(nil, start))
 	}
-	return r, nil
+	return Range{Span: windows.SpanOfMillis(start, end)}, nil
 }
 
 // parseTime returns a time in Unix milliseconds. It rounds up, which selects the same arrival times

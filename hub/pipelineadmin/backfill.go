@@ -27,7 +27,7 @@ func (p Pipelines) imported(ctx context.Context, o pipelineapi.ApplyOptions) (ti
 		return nil, streams.SourceWarnings([]string{`--from reads only the log, and the history did not say whether it has imported readings; if it has, run "gemello pipeline repair"`})
 	}
 	for _, period := range periods {
-		times = append(times, windows.Between(windows.TickOfMillis(period.From), windows.TickOfMillis(period.To-1)))
+		times = append(times, windows.Between(period.First(), windows.TickOfMillis(period.LastMillis())))
 	}
 	return times, nil
 }

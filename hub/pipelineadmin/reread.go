@@ -25,9 +25,9 @@ func (p Pipelines) rereadWarnings(ctx context.Context, d pipeline.Definition, fr
 	if err != nil || !slices.ContainsFunc(sql.Leaves(queries), func(leaf *sql.Query) bool { return leaf.FromDevices }) {
 		return nil
 	}
-	until, remedy := time.UnixMilli(changed.To), `"gemello sql" has the new readings`
+	until, remedy := time.UnixMilli(changed.ToMillis()), `"gemello sql" has the new readings`
 	if plan, err := sql.RepairPlanOf(queries); err == nil {
-		first := time.UnixMilli(max(changed.From, from.UnixMilli()) - 1).UTC().Format(time.RFC3339)
+		first := time.UnixMilli(max(changed.FromMillis(), from.UnixMilli()) - 1).UTC().Format(time.RFC3339)
 		remedy = fmt.Sprintf(`to correct the rows of the applied pipeline, run "gemello pipeline repair %s --from %s"`, d.Name, first)
 		from = from.Add(-plan.Reach().Duration())
 	}

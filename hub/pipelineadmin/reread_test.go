@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/hub/pastsql"
-	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/windows"
 )
 
 // rereadPast has replaced the readings of one minute.
@@ -19,8 +19,8 @@ type rereadPast struct {
 	kept time.Duration
 }
 
-func (p rereadPast) Changed(context.Context) (history.Period, error) {
-	return history.Period{From: p.at.UnixMilli(), To: p.at.Add(time.Minute).UnixMilli()}, nil
+func (p rereadPast) Changed(context.Context) (windows.Span, error) {
+	return windows.SpanOfMillis(p.at.UnixMilli(), p.at.Add(time.Minute).UnixMilli()), nil
 }
 
 func (p rereadPast) Keeps(context.Context, string) (pastsql.Kept, error) {

@@ -11,7 +11,7 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
 )
 
 // shownFor is how long the status shows a setback.
@@ -32,9 +32,9 @@ func decode(value []byte) (i incident) {
 }
 
 // Lost returns the period in which the last setback may have lost records, or the zero period.
-func Lost(s *settings.Settings) history.Period {
+func Lost(s *settings.Settings) windows.Span {
 	i := decode(s.Get(settings.Setback))
-	return history.Period{From: i.Kept, To: i.Found}
+	return windows.SpanOfMillis(i.Kept, i.Found)
 }
 
 // with adds a finding.

@@ -1,11 +1,13 @@
 package history
 
+import "github.com/gemello/gemello/windows"
+
 // Loss says that a source has had records, or may have had records, that a snapshot lacks.
 type Loss struct {
-	// Arrived has the arrival times of the records. From is 0 if nothing is known about the oldest record.
-	Arrived Period
+	// Arrived has the arrival times of the records. It begins at 0 if nothing is known about the oldest record.
+	Arrived windows.Span
 	// Measured, unless it is zero, has the $time of all their readings.
-	Measured Period
+	Measured windows.Span
 	// Imported says that the records were imported, so that their arrival times are their own times.
 	Imported bool
 	// Device is empty if the records can be those of any device or key.
@@ -34,26 +36,12 @@ const (
 // EventTimes returns the event times that a query can have given to the lost records. byMeasured says that
 // the query's event time is $time. late and early are how many milliseconds an event time can be before and
 // after the arrival, and still count.
-func (l Loss) EventTimes(byMeasured bool, late, early int64) Period {
+func (l Loss) EventTimes(byMeasured bool, late, early int64) windows.Span {
 	switch {
 	case byMeasured && !l.Measured.IsZero():
 		return l.Measured
 	case l.Imported:
 		return l.Arrived
 	}
-	return Period{From: max(l.Arrived.From-late, 0), To: l.Arrived.To + early}
-}
-
-// Overlaps reports whether two periods have a time in common.
-func (p Period) Overlaps(other Period) bool { return max(p.From, other.From) < min(p.To, other.To) }
-
-// Join returns the shortest period that contains both periods. A zero period adds nothing.
-func (p Period) Join(other Period) Period {
-	switch {
-	case p.IsZero():
-		return other
-	case other.IsZero():
-		return p
-	}
-	return Period{From: min(p.From, other.From), To: max(p.To, other.To)}
+	return l.Arrived.Widen(windows.TickOfMillis(late), windows.TickOfMillis(early)).Common(windows.Since(0))
 }

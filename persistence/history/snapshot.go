@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/gemello/gemello/internal/warning"
+	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/rowid/newest"
 )
 
@@ -21,7 +22,7 @@ type Filter struct {
 	Columns Columns
 	// Measured, unless it is zero, says that the caller wants only the readings with these times of
 	// measurement. The reader may then skip files, but the caller must still select the readings.
-	Measured Period
+	Measured windows.Span
 	// OnlyImported leaves out the rows that came through the log. The snapshot then has only its parts.
 	OnlyImported bool
 	// OnlyLog leaves out the rows that queries read from files.
@@ -38,17 +39,8 @@ type Filter struct {
 	Moment *Moment
 }
 
-// Period is the times [From, To), in Unix milliseconds.
-type Period struct {
-	From int64 `json:"from"`
-	To   int64 `json:"to"`
-}
-
-// IsZero reports whether p is the zero value, which stands for no period.
-func (p Period) IsZero() bool { return p == Period{} }
-
-// Has reports whether a time is in the period.
-func (p Period) Has(ms int64) bool { return ms >= p.From && ms < p.To }
+// Arrived returns the arrival times that the filter selects.
+func (f Filter) Arrived() windows.Span { return windows.SpanOfMillis(f.From, f.To) }
 
 // Reader reads the past of a source.
 type Reader interface {
@@ -95,7 +87,7 @@ type PartInfo struct {
 	// Rows is at least the number of rows that match. It serves to report progress.
 	Rows int64
 	// Measured has the times of measurement of a device's messages. It is zero if they are unknown.
-	Measured Period
+	Measured windows.Span
 	// File is the name of the part's file, or empty if the part is not in a file. Paged says that it gives pages.
 	File  string
 	Paged bool
@@ -109,6 +101,9 @@ type PartInfo struct {
 	// Imported is when the rows were imported, or 0 if they came through the log.
 	Imported int64
 }
+
+// Arrived returns the times at which the part's rows can have arrived.
+func (p PartInfo) Arrived() windows.Span { return windows.BetweenMillis(p.MinTime, p.MaxTime) }
 
 // The codes of warnings.
 const (

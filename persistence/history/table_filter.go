@@ -1,8 +1,7 @@
 package history
 
 import (
-	"math"
-
+	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/rowid/newest"
 )
 
@@ -13,13 +12,13 @@ import (
 // rows has a label, or all have one, and their time of measurement is the end of their window.
 type TableFilter struct {
 	// Windows selects the rows with a label by the ends of their windows, instead of the filter's From and To.
-	Windows Period
+	Windows windows.Span
 	// Arrival limits the arrival time of all rows.
-	Arrival Period
+	Arrival windows.Span
 }
 
-// Always returns the period that has all times.
-func Always() Period { return Period{From: math.MinInt64, To: math.MaxInt64} }
+// Always returns the span that has every time which a record can have.
+func Always() windows.Span { return windows.UpTo(windows.Never) }
 
 // IsZero reports whether t is the zero value, with which a filter selects plain records.
 func (t TableFilter) IsZero() bool { return t == TableFilter{} }
@@ -28,7 +27,7 @@ func (t TableFilter) IsZero() bool { return t == TableFilter{} }
 func (f Filter) Within(from, to int64) Filter {
 	f.From, f.To = max(f.From, from), min(f.To, to)
 	if !f.Table.IsZero() {
-		f.Table.Arrival = Period{max(f.Table.Arrival.From, from), min(f.Table.Arrival.To, to)}
+		f.Table.Arrival = f.Table.Arrival.Common(windows.SpanOfMillis(from, to))
 	}
 	return f
 }
@@ -38,7 +37,7 @@ func (f Filter) Within(from, to int64) Filter {
 func (f Filter) ForPart(info PartInfo) (_ Filter, needed bool) {
 	needed = f.Selects(&info)
 	if info.Labels.IsTable() {
-		f.From, f.To = f.Table.Arrival.From, f.Table.Arrival.To
+		f.From, f.To = f.Table.Arrival.Millis()
 		f.Columns |= Properties
 	}
 	f.Table = TableFilter{}
@@ -49,9 +48,9 @@ func (f Filter) ForPart(info PartInfo) (_ Filter, needed bool) {
 // revision counts, because it may replace a row without a label.
 func (f *Filter) Selects(info *PartInfo) bool {
 	switch t, labels := &f.Table, &info.Labels; {
-	case info.MaxTime < t.Arrival.From || info.MinTime >= t.Arrival.To:
+	case info.MaxTime < t.Arrival.FromMillis() || info.MinTime >= t.Arrival.ToMillis():
 		return false
-	case labels.HasWindows(t.Windows.From, t.Windows.To-1):
+	case labels.HasWindows(t.Windows):
 		return true
 	case labels.Revisions > 0:
 		return info.MaxTime >= f.From

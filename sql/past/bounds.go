@@ -45,8 +45,8 @@ func within(from, to int64, p windows.Span) (int64, int64) {
 	if p.Covers(windows.AllTime()) {
 		return from, to
 	}
-	from = min(max(from, p.First().Millis()), to)
-	return from, max(min(to, p.Last().Millis()+1), from)
+	from = min(max(from, p.FromMillis()), to)
+	return from, max(min(to, p.ToMillis()), from)
 }
 
 // warnOfRange warns if a condition such as $time > now() - interval '7 days' asks for records before the range,

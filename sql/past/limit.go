@@ -75,7 +75,7 @@ func (p *part) times(measured bool) (first, last windows.Tick) {
 	case !measured:
 		return tickOf(p.info.MinTime), tickOf(p.info.MaxTime) + windows.Millisecond
 	case p.source == history.Devices && !known.IsZero():
-		return tickOf(known.From), tickOf(known.To)
+		return tickOf(known.FromMillis()), tickOf(known.ToMillis())
 	}
 	return windows.MinTick, tickOf(p.info.MaxTime) + arrivalLead
 }

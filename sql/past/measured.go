@@ -24,7 +24,7 @@ const arrivalLead = sql.MaxClockLead + windows.Minute
 // columns are those that the time of measurement depends on.
 func MeasuredFilter(from, to int64) history.Filter {
 	return history.Filter{
-		From: max(from-arrivalLead.Millis(), 0), To: math.MaxInt64, Measured: history.Period{From: from, To: to},
+		From: max(from-arrivalLead.Millis(), 0), To: math.MaxInt64, Measured: windows.SpanOfMillis(from, to),
 		Columns: history.Time | history.Properties | history.Readings,
 	}
 }
@@ -53,4 +53,4 @@ func (w *worker) measuredAt() windows.Tick {
 }
 
 // wants reports whether the query reads the events of the current source that were measured at a time.
-func (w *worker) wants(t windows.Tick) bool { return w.part.measured.Has(t.Millis()) }
+func (w *worker) wants(t windows.Tick) bool { return w.part.measured.Has(t) }

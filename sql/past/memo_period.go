@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
 )
 
 const (
@@ -17,9 +17,9 @@ const (
 
 // period has what the workers have made of the messages that arrived in a period of time.
 type period struct {
-	history.Period
-	measured history.Period // which readings the period has, in a range by measurement
-	rows     int64          // the result of wholeRows when the period was read
+	windows.Span
+	measured windows.Span // which readings the period has, in a range by measurement
+	rows     int64        // the result of wholeRows when the period was read
 
 	input, output []*sortedRun // copies, whose blocks are in memory and belong to no blockStore
 	rejects       rejects

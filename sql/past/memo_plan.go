@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
 )
 
 // The units of periods in milliseconds. Each divides the next. The history's files hold hours and days.
@@ -22,31 +23,33 @@ func periodUnits() []int64 { return []int64{1, minuteUnit, 10 * minuteUnit, hour
 func roundDown(ms, unit int64) int64 { return ms - (ms%unit+unit)%unit }
 func roundUp(ms, unit int64) int64   { return roundDown(ms+unit-1, unit) }
 
-// span is a stretch of a range in which all periods begin and end at multiples of a unit.
-type span struct {
-	history.Period
+// section is a stretch of a range in which all periods begin and end at multiples of a unit.
+type section struct {
+	windows.Span
 	unit int64
 }
 
-// spansOf divides a range into spans whose unit grows from each end to the middle.
+// sectionsOf divides a range into sections whose unit grows from each end to the middle.
 //
 // When the range moves, its start thus invalidates only a short period, and seldom a longer one. At its
 // end, short periods are added, and are read once more when together they fill the next unit. That keeps
 // the number of periods small.
-func spansOf(from, to int64, units []int64) []span {
+func sectionsOf(from, to int64, units []int64) []section {
 	if from >= to {
 		return nil
 	}
 	if len(units) > 1 {
 		if lo, hi := roundUp(from, units[1]), roundDown(to, units[1]); lo <= hi {
-			return slices.Concat(spansOf(from, lo, units[:1]), spansOf(lo, hi, units[1:]), spansOf(hi, to, units[:1]))
+			return slices.Concat(sectionsOf(from, lo, units[:1]), sectionsOf(lo, hi, units[1:]), sectionsOf(hi, to, units[:1]))
 		}
 	}
-	return []span{{history.Period{From: from, To: to}, units[0]}}
+	return []section{{Span: windows.SpanOfMillis(from, to), unit: units[0]}}
 }
 
-func (s span) holds(p *period) bool {
-	return p.From >= s.From && p.To <= s.To && p.From%s.unit == 0 && p.To%s.unit == 0
+func (s section) holds(p *period) bool {
+	from, to := p.Millis()
+	isAligned := from%s.unit == 0 && to%s.unit == 0
+	return isAligned && s.Covers(p.Span)
 }
 
 // plan returns the parts that a run processes in place of those of its snapshots.
@@ -63,29 +66,33 @@ func (f *refresh) plan(r *run, all []*part) ([]*part, error) {
 		f.memo.periods = nil
 		return all, nil
 	}
+
 	filter := f.filter
 	settled := roundDown(f.memo.Settled, minuteUnit)
 	var early history.Filter
-	var key history.Period
+	var key windows.Span
 	if r.o.Measured {
 		early, filter = splitByMeasurement(filter)
 		// A message that arrives before this time has no reading beyond the range, wherever the range ends.
-		settled = min(settled, roundDown(filter.Measured.To-arrivalLead.Millis(), minuteUnit))
-		key = history.Period{From: filter.Measured.From, To: math.MaxInt64}
+		settled = min(settled, roundDown(filter.Measured.ToMillis()-arrivalLead.Millis(), minuteUnit))
+		key = windows.Since(filter.Measured.First())
 	}
+
 	end := max(min(settled, filter.To), filter.From)
-	spans := spansOf(filter.From, end, periodUnits())
+	sections := sectionsOf(filter.From, end, periodUnits())
 	f.dropInvalid(func(p *period) bool {
-		return p.measured == key && slices.ContainsFunc(spans, func(s span) bool { return s.holds(p) }) ||
-			r.o.Measured && p.measured == early.Measured && p.To <= f.memo.Settled
+		fitsSection := p.measured == key && slices.ContainsFunc(sections, func(s section) bool { return s.holds(p) })
+		hasEarlyReadings := r.o.Measured && p.measured == early.Measured && p.ToMillis() <= f.memo.Settled
+		return fitsSection || hasEarlyReadings
 	})
+
 	kept := slices.Clone(f.memo.periods) // reading adds to the memo
-	if early.Measured.From < early.Measured.To {
+	if !early.Measured.IsEmpty() {
 		if err := f.coverEarly(early, kept); err != nil {
 			return nil, err
 		}
 	}
-	for _, s := range spans {
+	for _, s := range sections {
 		if err := f.cover(s, filter, key, kept); err != nil {
 			return nil, err
 		}
@@ -95,6 +102,7 @@ func (f *refresh) plan(r *run, all []*part) ([]*part, error) {
 			return nil, err
 		}
 	}
+
 	r.total = 0
 	for _, p := range f.parts {
 		r.total += p.info.Rows
@@ -109,14 +117,17 @@ func (f *refresh) plan(r *run, all []*part) ([]*part, error) {
 // have only the readings from that round time on, and stay valid until the start reaches it. The
 // reader finds the earlier readings by the statistics of the files.
 func splitByMeasurement(whole history.Filter) (early, rest history.Filter) {
-	cut := whole.Measured.From
+	cut := whole.Measured.FromMillis()
 	for _, unit := range periodUnits() {
-		if 4*unit <= whole.Measured.To-whole.Measured.From {
-			cut = roundUp(whole.Measured.From, unit)
+		if 4*unit <= whole.Measured.ToMillis()-whole.Measured.FromMillis() {
+			cut = roundUp(whole.Measured.FromMillis(), unit)
 		}
 	}
+
 	early, rest = whole, whole
-	early.Measured.To, rest.Measured.From, rest.From = cut, cut, MeasuredFilter(cut, whole.Measured.To).From
+	early.Measured = early.Measured.WithToMillis(cut)
+	rest.Measured = rest.Measured.WithFromMillis(cut)
+	rest.From = MeasuredFilter(cut, whole.Measured.ToMillis()).From
 	return early, rest
 }
 
@@ -128,21 +139,24 @@ func (f *refresh) dropInvalid(useful func(*period) bool) {
 		if !useful(p) {
 			return true
 		}
-		if rows := wholeRows(f.overlapping(p.Period), p.Period); rows == 0 || rows != cutsParts && p.rows != cutsParts {
+
+		rows := wholeRows(f.overlapping(p.Span), p.Span)
+		bothCounted := rows != cutsParts && p.rows != cutsParts
+		if rows == 0 || bothCounted {
 			return rows != p.rows
 		}
 		return doubted
 	})
-	slices.SortFunc(m.periods, func(a, b *period) int { return cmp.Compare(a.From, b.From) })
+	slices.SortFunc(m.periods, func(a, b *period) int { return cmp.Compare(a.After, b.After) })
 	if m.warnings, m.doubted, f.bytes = f.warnings, false, m.Size(); len(m.periods) > 0 {
 		f.run.seen.at = maps.Clone(m.seen)
 	}
 }
 
 // overlapping returns the parts of the whole range that can have messages of a period.
-func (f *refresh) overlapping(p history.Period) (parts []*part) {
+func (f *refresh) overlapping(p windows.Span) (parts []*part) {
 	for _, candidate := range f.whole {
-		if candidate.info.MinTime < p.To && candidate.info.MaxTime >= p.From {
+		if candidate.info.Arrived().Overlaps(p) {
 			parts = append(parts, candidate)
 		}
 	}
@@ -153,9 +167,9 @@ func (f *refresh) overlapping(p history.Period) (parts []*part) {
 const cutsParts = -1
 
 // wholeRows returns the rows of parts that all lie within a period, or else cutsParts.
-func wholeRows(parts []*part, p history.Period) (rows int64) {
+func wholeRows(parts []*part, p windows.Span) (rows int64) {
 	for _, part := range parts {
-		if !p.Has(part.info.MinTime) || !p.Has(part.info.MaxTime) {
+		if !p.Covers(part.info.Arrived()) {
 			return cutsParts
 		}
 		rows += part.info.Rows
@@ -163,32 +177,32 @@ func wholeRows(parts []*part, p history.Period) (rows int64) {
 	return rows
 }
 
-// cover adds the parts for a span: the periods that are kept, and new periods in the gaps between them.
-func (f *refresh) cover(s span, filter history.Filter, key history.Period, kept []*period) error {
-	filter.From = s.From
+// cover adds the parts for a section: the periods that are kept, and new periods in the gaps between them.
+func (f *refresh) cover(s section, filter history.Filter, key windows.Span, kept []*period) error {
+	filter.From = s.FromMillis()
 	for _, p := range kept {
 		if p.measured != key || !s.holds(p) {
 			continue
 		}
-		filter.To = p.From
+		filter.To = p.FromMillis()
 		if err := f.fill(filter, s.unit, key); err != nil {
 			return err
 		}
 		f.recall(p)
-		filter.From = p.To
+		filter.From = p.ToMillis()
 	}
-	filter.To = s.To
+	filter.To = s.ToMillis()
 	return f.fill(filter, s.unit, key)
 }
 
 // fill reads a gap as new periods. It begins a period at each multiple of the unit that cuts no part, so
 // that no file is scanned more often than without a memo.
-func (f *refresh) fill(gap history.Filter, unit int64, key history.Period) error {
+func (f *refresh) fill(gap history.Filter, unit int64, key windows.Span) error {
 	if gap.From >= gap.To {
 		return nil
 	}
 	newest := int64(math.MinInt64)
-	for _, p := range f.overlapping(history.Period{From: gap.From, To: gap.To}) {
+	for _, p := range f.overlapping(gap.Arrived()) {
 		if cut := roundDown(p.info.MinTime, unit); cut > newest && cut > gap.From {
 			before := gap
 			before.To, gap.From = cut, cut
@@ -207,7 +221,7 @@ func (f *refresh) coverEarly(early history.Filter, kept []*period) error {
 	before := early
 	if i := slices.IndexFunc(kept, func(p *period) bool { return p.measured == early.Measured }); i >= 0 {
 		f.recall(kept[i])
-		early.From = kept[i].To
+		early.From = kept[i].ToMillis()
 	} else if early.From < f.memo.Settled {
 		before.To, early.From = f.memo.Settled, f.memo.Settled
 		if err := f.open(before, &period{measured: early.Measured, rows: cutsParts}); err != nil {
@@ -219,7 +233,7 @@ func (f *refresh) coverEarly(early history.Filter, kept []*period) error {
 
 // read adds the parts that have the messages of a filter. If into is not nil, their results become that period.
 func (f *refresh) read(filter history.Filter, into *period) error {
-	times := history.Period{From: filter.From, To: filter.To}
+	times := filter.Arrived()
 	found := f.overlapping(times)
 	rows := wholeRows(found, times)
 	if into != nil {
@@ -253,7 +267,8 @@ func (f *refresh) add(parts []history.Part, filter history.Filter, into *period)
 		f.addPart(p, into).measured = filter.Measured
 	}
 	if into != nil {
-		into.Period, into.unread = history.Period{From: filter.From, To: filter.To}, len(parts)
+		into.Span = filter.Arrived()
+		into.unread = len(parts)
 		f.account(into)
 	}
 }
@@ -266,13 +281,13 @@ func (f *refresh) addPart(source history.Part, of *period) *part {
 }
 
 // recall adds a part that stands for a kept period.
-func (f *refresh) recall(p *period) { f.addPart(emptyPart{p.Period}, p) }
+func (f *refresh) recall(p *period) { f.addPart(emptyPart{p.Span}, p) }
 
 // emptyPart gives a kept period its place in the order of the parts.
-type emptyPart struct{ history.Period }
+type emptyPart struct{ windows.Span }
 
 func (p emptyPart) Info() history.PartInfo {
-	return history.PartInfo{MinTime: p.From, MaxTime: p.To - 1}
+	return history.PartInfo{MinTime: p.FromMillis(), MaxTime: p.LastMillis()}
 }
 
 func (emptyPart) Scan(context.Context, func(*history.Batch) error) error { return nil }

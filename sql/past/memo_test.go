@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/persistence/history/historytest"
+	"github.com/gemello/gemello/windows"
 )
 
 // livePast is a history that grows. Like the real history, it has a file for each finished day and each
@@ -25,7 +26,7 @@ type livePast struct {
 	measured []int64 // by row
 	noFiles  bool
 	warnings []warning.Coded
-	broken   history.Period // a file with a message of this period cannot be read
+	broken   windows.Span // a file with a message of this period cannot be read
 	random   *rand.Rand
 }
 
@@ -86,13 +87,13 @@ func (p *livePast) Open(_ context.Context, _ string, f history.Filter) (*history
 		if !isFile {
 			part.MaxTime = f.To - 1
 		}
-		if p.broken.Has(row.Time) {
+		if p.broken.HasMillis(row.Time) {
 			part.Err = &history.FileError{Name: "file", Err: errors.New("broken")}
 		}
 		if row.Time >= f.From && row.Time < f.To {
 			part.Matches = append(part.Matches, row)
 		}
-		wanted[start] = wanted[start] || !isFile || f.Measured.IsZero() || f.Measured.Has(p.measured[i])
+		wanted[start] = wanted[start] || !isFile || f.Measured.IsZero() || f.Measured.HasMillis(p.measured[i])
 	}
 	s := &history.Snapshot{Warnings: p.warnings, Close: func() {}}
 	for start, part := range byStart {
@@ -285,11 +286,11 @@ func TestAFailedRunLeavesItsFinishedPeriods(t *testing.T) {
 		past := newLivePast(3, 9)
 		r := newRefresher(t, past, totalOfV)
 		from := past.now - 8*dayUnit
-		past.broken, r.o.SkipDamaged = history.Period{From: from + 6*dayUnit, To: from + 6*dayUnit + 2*hourUnit}, skip
+		past.broken, r.o.SkipDamaged = windows.SpanOfMillis(from+6*dayUnit, from+6*dayUnit+2*hourUnit), skip
 		if got := r.refresh(from, past.now); (got.err == nil) != skip || !strings.Contains(fmt.Sprint(got.err, got.warnings), "broken") {
 			t.Fatalf("the broken file gives %v and %v", got.err, got.warnings)
 		}
-		past.broken = history.Period{}
+		past.broken = windows.Span{}
 		if read := r.check(from, past.now); read == 0 || read > r.all/2 {
 			t.Errorf("after the repair, %d of %d records were read", read, r.all)
 		}

@@ -134,7 +134,7 @@ func (p *Pipeline) Replay(ctx context.Context, o Options, wanted Replay) (Stats,
 		}
 	}
 	// This range only keeps HOLD from making rows after the last window.
-	o.From, o.To = windows.MinTick.Millis(), wanted.Ends.Last().Millis()+1
+	o.From, o.To = windows.MinTick.Millis(), wanted.Ends.ToMillis()
 	o.replay, o.SkipDamaged = r, true // a damaged file is among the losses
 	o.setDefaults()
 	return p.query.runStage(ctx, o, stageInput{}, nil)
@@ -160,10 +160,10 @@ func (r *replay) filter(q *Query, source string) history.Filter {
 	}
 	switch {
 	case !slices.ContainsFunc(leaves, func(l *sql.Query) bool { return l.Timestamp != nil }):
-		f.To = r.events.Last().Millis() + 1
+		f.To = r.events.ToMillis()
 	case !slices.ContainsFunc(leaves, func(l *sql.Query) bool { return !l.TimedByMeasurement() }):
 		// The early policy can move a reading back into the range.
-		f.Measured = history.Period{From: r.events.First().Millis(), To: (r.events.Last() + arrivalLead).Millis()}
+		f.Measured = windows.SpanOfMillis(r.events.FromMillis(), (r.events.Last() + arrivalLead).Millis())
 	}
 	return f
 }

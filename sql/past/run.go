@@ -86,8 +86,8 @@ type part struct {
 	info     history.PartInfo
 	source   string
 	columns  history.Columns
-	measured history.Period // of the events that are wanted, with Options.Measured
-	byWindow bool           // see run.open
+	measured windows.Span // of the events that are wanted, with Options.Measured
+	byWindow bool         // see run.open
 	// No sort key of the part comes before lowest, and none after cutoff is wanted. Both may be nil: see limit.go.
 	lowest, cutoff []byte
 
@@ -164,7 +164,7 @@ func (q *Query) runStage(ctx context.Context, options Options, input stageInput,
 		f.Moment = r.moment
 		measured := f.Measured
 		if q.payload.Format == pipeline.Sparkplug { // a skipped file could have the birth that holds for a later one
-			f.Measured = history.Period{}
+			f.Measured = windows.Span{}
 		}
 		snapshot, byWindow, err := r.open(source, f, measured)
 		if err != nil {

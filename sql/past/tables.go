@@ -18,7 +18,7 @@ import (
 // of the arrival time as the row's timestamp, unless the user asks for the arrival time.
 
 // open opens a source. byWindow says that the source has rows which go by their windows.
-func (r *run) open(source string, f history.Filter, measured history.Period) (s *history.Snapshot, byWindow bool, err error) {
+func (r *run) open(source string, f history.Filter, measured windows.Span) (s *history.Snapshot, byWindow bool, err error) {
 	if source == history.Devices || source == syntax.TwinsSource || r.o.AllVersions || r.wanted == 0 {
 		s, err = r.o.Reader.Open(r.ctx, source, f)
 		return s, false, err
@@ -27,11 +27,11 @@ func (r *run) open(source string, f history.Filter, measured history.Period) (s 
 	if r.o.Measured {
 		o.Windows = measured
 	} else if !r.o.ByArrival {
-		o.Windows = history.Period{From: f.From, To: f.To}
+		o.Windows = f.Arrived()
 	}
 	o.Windows = r.windowEnds(source, o.Windows)
 	if replay := r.o.replay; replay != nil && slices.Contains(replay.Followed, source) {
-		o.Windows.To = replay.events.Last().Millis() + 1
+		o.Windows = o.Windows.WithToMillis(replay.events.ToMillis())
 	}
 	t, err := table.Open(r.ctx, r.o.Reader, source, f, o)
 	if err != nil {
@@ -45,26 +45,30 @@ func (r *run) open(source string, f history.Filter, measured history.Period) (s 
 }
 
 // windowEnds applies Options.WholeWindows to the times that the query reads. A bound that WHERE has narrowed stays.
-func (r *run) windowEnds(source string, p history.Period) history.Period {
+func (r *run) windowEnds(source string, p windows.Span) windows.Span {
 	if !r.o.WholeWindows || p.IsZero() || r.q.readsBefore(source) > 0 {
 		return p
 	}
-	if p.From == r.o.From {
-		p.From++
+	if p.FromMillis() == r.o.From {
+		p = p.WithFromMillis(r.o.From + 1)
 	}
-	if p.To == r.o.To {
-		p.To++
+	if p.ToMillis() == r.o.To {
+		p = p.WithToMillis(r.o.To + 1)
 	}
 	return p
 }
 
-// dayEndsAt reports whether [newest.EndsDayAt] applies to any row of a source.
+// dayEndsAt reports whether [newest.EndsDayAt] applies to any row of a source. It opens a table of its own,
+// because the query's table lacks the rows at the end of the range, and has far more than those at its start.
 func (r *run) dayEndsAt(edge int64, source string, o table.Options) (found bool) {
 	const zoneStep = 15 * windows.Minute
-	if edge <= 0 || (edge != o.Windows.From && edge != o.Windows.To) || edge%zoneStep.Millis() != 0 {
+	isBound := edge == o.Windows.FromMillis() || edge == o.Windows.ToMillis()
+	mayBeMidnight := edge > 0 && edge%zoneStep.Millis() == 0
+	if !isBound || !mayBeMidnight {
 		return false
 	}
-	o.Windows = history.Period{From: edge, To: edge + 1}
+
+	o.Windows = windows.WholeMillisecond(edge)
 	t, err := table.Open(r.ctx, r.o.Reader, source, history.Filter{From: edge, To: edge + 1}, o)
 	if err != nil {
 		return false

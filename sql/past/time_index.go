@@ -17,8 +17,8 @@ import (
 // each hour of arrival. The messages of a past hour never become more, except by imports, which are always read.
 type TimeIndex struct {
 	definition pipeline.Definition
-	since      windows.Tick   // earlier event times are not noted
-	complete   history.Period // the arrival times whose messages are all noted
+	since      windows.Tick // earlier event times are not noted
+	complete   windows.Span // the arrival times whose messages are all noted
 	oldest     oldestByHour
 }
 
@@ -58,7 +58,7 @@ func (r *replay) selectParts(q *Query, parts []*part) []*part {
 
 // allAfter reports whether all event times of a part are known to be after a time, or before x.since.
 func (x *TimeIndex) allAfter(p history.PartInfo, t windows.Tick) bool {
-	if !x.complete.Has(p.MinTime) || !x.complete.Has(p.MaxTime) {
+	if !x.complete.Covers(p.Arrived()) {
 		return false
 	}
 	for hour := p.MinTime / hourMillis; hour <= p.MaxTime/hourMillis; hour++ {
@@ -72,11 +72,11 @@ func (x *TimeIndex) allAfter(p history.PartInfo, t windows.Tick) bool {
 // fillIndex takes what the workers have noted, after they have read all parts in full.
 func (r *replay) fillIndex(parts []*part) {
 	x := TimeIndex{definition: *r.definition, since: r.events.First(), oldest: oldestByHour{}}
-	x.complete.From = r.firstArrival().Millis()
+	x.complete = x.complete.WithFromMillis(r.firstArrival().Millis())
 	for _, p := range parts {
 		for hour, t := range p.eventTimes {
 			x.oldest.note(hour, t)
-			x.complete.To = max(x.complete.To, (hour-1)*hourMillis) // the newest hours may still get messages
+			x.complete = x.complete.WithToMillis(max(x.complete.ToMillis(), (hour-1)*hourMillis)) // the newest hours may still get messages
 		}
 	}
 	if len(x.oldest) > 0 {

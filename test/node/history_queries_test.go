@@ -23,6 +23,7 @@ import (
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/logtest"
 	"github.com/gemello/gemello/sql/past"
+	"github.com/gemello/gemello/windows"
 )
 
 // startQueryNode returns a node with all features, and the service that a further feature gets.
@@ -132,7 +133,7 @@ func TestARefreshReadsNoFileOfTheHistoryAgain(t *testing.T) {
 		if memo != nil {
 			memo.Settled = now.Add(-30 * time.Second).UnixMilli()
 		}
-		month := pastsql.Range{From: now.Add(-30 * 24 * time.Hour).UnixMilli(), To: now.UnixMilli() + 1, Measured: measured}
+		month := pastsql.Range{Span: windows.SpanOfMillis(now.Add(-30*24*time.Hour).UnixMilli(), now.UnixMilli()+1), Measured: measured}
 		stats, err := place.Run(ctx, q, pastsql.Request{Range: month, Memo: memo, Row: func(r []byte) error {
 			row = slices.Clone(r)
 			return nil

@@ -75,8 +75,8 @@ func (o Options) try(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	span.To = min(span.To, now.UnixMilli()+1) // every device is silent in the future
-	span.From = min(span.From, span.To)
+	span.Span = span.WithToMillis(min(span.ToMillis(), now.UnixMilli()+1)) // every device is silent in the future
+	span.Span = span.WithFromMillis(min(span.FromMillis(), span.ToMillis()))
 	place, err := o.Past.Admit(ctx, c.User)
 	if err != nil {
 		return err

@@ -56,8 +56,8 @@ func run(ctx context.Context, rule alarm.Rule, span pastsql.Range, place pastsql
 		return nil, err
 	}
 	t := &dryRun{rule: rule, devices: from.Devices, latest: from.Latest, reading: place.Options(compiled.NeedsTwins()), sample: fields.NewSample(pipeline.Payload{})}
-	t.response = Response{From: time.UnixMilli(span.From).UTC(), To: time.UnixMilli(span.To).UTC(), Warnings: []string{}}
-	t.reading.From, t.reading.To = span.From, span.To
+	t.response = Response{From: time.UnixMilli(span.FromMillis()).UTC(), To: time.UnixMilli(span.ToMillis()).UTC(), Warnings: []string{}}
+	t.reading.From, t.reading.To = span.Millis()
 	t.reading.Warn = func(w warning.Coded) {
 		t.beginsLater = t.beginsLater || w.Code == history.BeginsLater
 		t.warn("%s", w.Message)

@@ -74,7 +74,7 @@ func (r *dataResponse) encode(now time.Time) []byte {
 	}
 	b := make([]byte, 0, 200+len(r.variables)+len(r.panels))
 	b = fmt.Appendf(b, `{"etag":%s,"from":"%s","to":"%s","refreshMs":%d,"variables":[`,
-		rest.Marshal(r.etag), pastsql.AppendTime(nil, r.From), pastsql.AppendTime(nil, r.To), refresh.Milliseconds())
+		rest.Marshal(r.etag), pastsql.AppendTime(nil, r.FromMillis()), pastsql.AppendTime(nil, r.ToMillis()), refresh.Milliseconds())
 	b = append(appendItems(b, r.variables), `],"panels":[`...)
 	b = append(appendItems(b, r.panels), ']')
 	if r.tiles.URL != "" {

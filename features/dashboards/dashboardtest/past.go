@@ -91,7 +91,10 @@ func (p place) Release() {}
 func (p place) Run(ctx context.Context, q *past.Query, r pastsql.Request) (past.Stats, error) {
 	o := p.Options(false)
 	o.ByArrival, o.WholeWindows = r.Arrival, r.WholeWindows
-	o.From, o.To, o.Measured, o.Limit, o.Row, o.Warn = r.From, r.To, r.Measured, r.Limit, r.Row, r.Warn
+	o.From, o.To = r.Millis()
+	o.Measured = r.Measured
+	o.Limit = r.Limit
+	o.Row, o.Warn = r.Row, r.Warn
 	stats, err := q.Refresh(ctx, o, r.Memo)
 	p.past.Queries.Add(1)
 	p.past.Records.Add(stats.Records)

@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
 )
 
 const (
@@ -30,8 +31,8 @@ const (
 // timeout. Later runs only add the time that the start of the range has passed, until the next recheck.
 type earlierStates struct {
 	last map[string]earlierState // by the label of the strip
-	// The records of [from, to) have been read. from is 0 if the search is complete.
-	from, to int64
+	// read has the times of the records that have been read. It begins at 0 if the search is complete.
+	read windows.Span
 }
 
 type earlierState struct {
@@ -55,27 +56,27 @@ func (e *earlierStates) put(label string, s earlierState) {
 
 // findEarlier brings the earlier states of the run up to the start of a range. c only parses rows.
 func (s seriesRun) findEarlier(ctx context.Context, c *series, r pastsql.Range) error {
-	if e := s.state.earlier; e != nil && e.to <= r.From {
-		if err := s.readEarlier(ctx, c, e, r, e.to, r.From); err != nil {
+	if e := s.state.earlier; e != nil && e.read.ToMillis() <= r.FromMillis() {
+		if err := s.readEarlier(ctx, c, e, r, e.read.ToMillis(), r.FromMillis()); err != nil {
 			return err
 		}
-		e.to = r.From
+		e.read = e.read.WithToMillis(r.FromMillis())
 		return nil
 	}
-	e := &earlierStates{last: map[string]earlierState{}, from: r.From, to: r.From}
+	e := &earlierStates{last: map[string]earlierState{}, read: windows.SpanOfMillis(r.FromMillis(), r.FromMillis())}
 	limited, cancel := context.WithTimeout(ctx, searchTimeout)
 	defer cancel()
-	for step := firstStep.Milliseconds(); e.from > 0; step *= stepGrowth {
-		from := max(e.from-step, 0)
+	for step := firstStep.Milliseconds(); e.read.FromMillis() > 0; step *= stepGrowth {
+		from := max(e.read.FromMillis()-step, 0)
 		if c.window != nil {
 			from = c.window.firstOf(from)
 		}
-		if s.readEarlier(limited, c, e, r, from, e.from) != nil {
+		if s.readEarlier(limited, c, e, r, from, e.read.FromMillis()) != nil {
 			break // the panel's note says how far the search has come
 		}
-		e.from = from
+		e.read = e.read.WithFromMillis(from)
 		if hasOneStrip := len(s.query.Columns) == 2; hasOneStrip && len(e.last) > 0 {
-			e.from = 0
+			e.read = e.read.WithFromMillis(0)
 		}
 	}
 	if err := context.Cause(ctx); err != nil {
@@ -95,7 +96,7 @@ func (s seriesRun) readEarlier(ctx context.Context, c *series, e *earlierStates,
 		return nil
 	}
 	found := earlierStates{last: map[string]earlierState{}}
-	r.From, r.To = from, to
+	r.Span = windows.SpanOfMillis(from, to)
 	_, err := s.place.Run(ctx, s.query, pastsql.Request{Range: r, Row: func(encoded []byte) error {
 		row, err := c.parse(encoded)
 		for _, m := range row.values {
@@ -136,9 +137,9 @@ func (s seriesRun) dropDeleted(ctx context.Context, e *earlierStates) error {
 // beginWith adds the earlier states as points just before the range. The rows of the range must have been added,
 // so that the strips with changes are the first to get a place.
 func (c *series) beginWith(e *earlierStates) {
-	at := e.to - 1
+	at := e.read.LastMillis()
 	if c.window != nil && c.window.StartInclusive {
-		at = e.to // the end of the previous window
+		at = e.read.ToMillis() // the end of the previous window
 	}
 	for _, label := range slices.Sorted(maps.Keys(e.last)) {
 		key := lineKey{label, clip(c.stateColumn)}
@@ -147,8 +148,8 @@ func (c *series) beginWith(e *earlierStates) {
 			c.addPoint(key, point{at, c.placeOf(e.last[label].text)})
 		}
 	}
-	if e.from > 0 {
+	if e.read.FromMillis() > 0 {
 		c.notes.warn(warning.Coded{Code: searchCode, Message: "the search for the states before the range went back only to " +
-			time.UnixMilli(e.from).UTC().Format(time.RFC3339) + ", so the timeline lacks older states; to search further, let the query read fewer devices"})
+			time.UnixMilli(e.read.FromMillis()).UTC().Format(time.RFC3339) + ", so the timeline lacks older states; to search further, let the query read fewer devices"})
 	}
 }

@@ -43,7 +43,7 @@ func stripsOf(t *testing.T, j *Job, state any) (text string, next any) {
 		for i, place := range line.Values {
 			switch {
 			case place == nil:
-			case r.Times[i] <= shown.From:
+			case r.Times[i] <= shown.FromMillis():
 				words = append(words, "["+timeline.States[int(*place)]+"]")
 			default:
 				words = append(words, timeline.States[int(*place)])
@@ -103,7 +103,7 @@ type shallowPlace struct{ pastsql.Place }
 
 func (p shallowPlace) Run(ctx context.Context, q *past.Query, r pastsql.Request) (past.Stats, error) {
 	stats, err := p.Place.Run(ctx, q, r)
-	if r.To-r.From > (7 * 24 * time.Hour).Milliseconds() {
+	if r.ToMillis()-r.FromMillis() > (7 * 24 * time.Hour).Milliseconds() {
 		return stats, context.DeadlineExceeded
 	}
 	return stats, err

@@ -21,6 +21,7 @@ import (
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql/past"
+	"github.com/gemello/gemello/windows"
 )
 
 // Choices is the kind of job that lists the choices of a variable. Its outcome has the field Choices.
@@ -114,14 +115,14 @@ func (j *Job) Range(now time.Time) (pastsql.Range, error) {
 	r, err := pastsql.ParseRange(j.From, j.To, now)
 	r.Measured, r.Arrival = j.Measured || j.IsPostgres(), j.Arrival
 	if span, invalid := duration.Parse(j.Span); invalid == nil && j.From == "" {
-		r.From = max(r.To-span.Milliseconds(), 0)
+		r.Span = r.WithFromMillis(max(r.ToMillis()-span.Milliseconds(), 0))
 	}
 	// For a dashboard without a zone, the console sends From, because only it knows the viewer's zone.
 	if j.From == "" && definition.IsCalendarRange(j.Span) {
-		r.From, r.To = definition.CalendarRange(j.Span, j.Zone, r.To)
+		r.Span = windows.SpanOfMillis(definition.CalendarRange(j.Span, j.Zone, r.ToMillis()))
 	}
 	if last, invalid := duration.Parse(j.Last); invalid == nil {
-		r.From = max(r.To-last.Milliseconds(), 0)
+		r.Span = r.WithFromMillis(max(r.ToMillis()-last.Milliseconds(), 0))
 	}
 	return r, err
 }
@@ -130,7 +131,8 @@ func (j *Job) Range(now time.Time) (pastsql.Range, error) {
 // to any range by measurement.
 func (j *Job) isSettled(r pastsql.Range, now time.Time) bool {
 	later, err := j.Range(now.Add(time.Second))
-	return err == nil && later == r && !r.Measured && r.To < now.Add(-settledAfter).UnixMilli()
+	standsStill := err == nil && later == r
+	return standsStill && !r.Measured && r.ToMillis() < now.Add(-settledAfter).UnixMilli()
 }
 
 // Run implements results.Job.

@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/features/dashboards/dashboardtest"
 	"github.com/gemello/gemello/features/dashboards/definition"
 	"github.com/gemello/gemello/hub/pastsql"
+	"github.com/gemello/gemello/windows"
 )
 
 func TestATimelineHasTheLastColumnAsItsState(t *testing.T) {
@@ -35,7 +36,7 @@ func TestCalendarRangesBeginAtMidnight(t *testing.T) {
 	var buckets []time.Duration
 	for span, day := range map[string]int{definition.Today: 31, definition.ThisMonth: 1} {
 		r, err := (&Job{Span: span}).Range(now)
-		if want := (pastsql.Range{From: time.Date(2030, 3, day, 0, 0, 0, 0, time.UTC).UnixMilli(), To: now.UnixMilli()}); err != nil || r != want {
+		if want := (pastsql.Range{Span: windows.SpanOfMillis(time.Date(2030, 3, day, 0, 0, 0, 0, time.UTC).UnixMilli(), now.UnixMilli())}); err != nil || r != want {
 			t.Errorf("%s is %v, want %v: %v", span, r, want, err)
 		}
 		buckets = append(buckets, bucketFor(definition.Columns, r))

@@ -49,9 +49,9 @@ func (s seriesRun) run(ctx context.Context, r pastsql.Range) (results.Outcome, e
 		r = w.align(r)
 	}
 	// Reading the whole first window keeps the line from dipping at its start.
-	fits := w != nil && w.Size.Millis() <= r.To-r.From
+	fits := w != nil && w.Size.Millis() <= r.ToMillis()-r.FromMillis()
 	if fits || (w != nil && s.ofStates) {
-		r.From = w.firstOf(r.From)
+		r.Span = r.WithFromMillis(w.firstOf(r.FromMillis()))
 	}
 	incremental := fits && w.incremental && !r.Measured && !s.ofStates // each run numbers the states anew
 	c := newSeries(s.query, timeColumn, w)
@@ -68,11 +68,12 @@ func (s seriesRun) run(ctx context.Context, r pastsql.Range) (results.Outcome, e
 	}
 	request := pastsql.Request{Range: r, Limit: maxSeriesRows, Row: c.add, Warn: c.notes.warn, Memo: &s.state.memo}
 	request.WholeWindows = w == nil && !s.ofStates // other charts have their own edges
-	isUpdate := incremental && earlier != nil && earlier.read.From <= r.From && earlier.read.To <= r.To
+	movesForward := earlier != nil && earlier.read.FromMillis() <= r.FromMillis() && earlier.read.ToMillis() <= r.ToMillis()
+	isUpdate := incremental && movesForward
 	if isUpdate {
-		request.From = max(w.firstOf(earlier.read.To-overlap.Milliseconds()), r.From)
+		request.Span = request.WithFromMillis(max(w.firstOf(earlier.read.ToMillis()-overlap.Milliseconds()), r.FromMillis()))
 		request.Warn = c.warnInUpdate
-		c.keep(earlier, r.From, request.From)
+		c.keep(earlier, r.FromMillis(), request.FromMillis())
 	}
 	stats, err := s.place.Run(ctx, s.query, request)
 	if err != nil {
@@ -83,7 +84,7 @@ func (s seriesRun) run(ctx context.Context, r pastsql.Range) (results.Outcome, e
 	}
 	outcome := results.Outcome{JSON: c.encode(stats.Truncated)}
 	if s.state.series = nil; incremental && !c.notes.Truncated && len(c.lines) > 0 && (isUpdate || !s.state.memo.Complete()) {
-		share := float64(w.Size.Millis()+overlap.Milliseconds()) / float64(max(r.To-r.From, 1))
+		share := float64(w.Size.Millis()+overlap.Milliseconds()) / float64(max(r.ToMillis()-r.FromMillis(), 1))
 		s.state.series = &seriesState{lines: c.lines, notes: c.notes, read: r, bytes: c.size(), updateShare: min(share, 1)}
 	}
 	return outcome, nil

@@ -23,7 +23,7 @@ func bucketFor(kind definition.Kind, r pastsql.Range) time.Duration {
 	}
 	const s, m, h, day = time.Second, time.Minute, time.Hour, 24 * time.Hour
 	for _, bucket := range []time.Duration{s, 2 * s, 5 * s, 10 * s, 15 * s, 30 * s, m, 2 * m, 5 * m, 10 * m, 15 * m, 30 * m, h, 2 * h, 3 * h, 6 * h, 12 * h, day} {
-		if r.To-r.From <= most*bucket.Milliseconds() {
+		if r.ToMillis()-r.FromMillis() <= most*bucket.Milliseconds() {
 			return bucket
 		}
 	}
@@ -70,11 +70,11 @@ func (w *window) align(r pastsql.Range) pastsql.Range {
 		return r
 	}
 	isEdge := func(ms int64) bool { return w.FirstEnd(windows.TickOfMillis(ms)).Millis() == ms }
-	if isEdge(r.From) {
-		r.From++
+	if isEdge(r.FromMillis()) {
+		r.Span = r.WithFromMillis(r.FromMillis() + 1)
 	}
-	if isEdge(r.To) {
-		r.To++
+	if isEdge(r.ToMillis()) {
+		r.Span = r.WithToMillis(r.ToMillis() + 1)
 	}
 	return r
 }

@@ -29,8 +29,8 @@ func TestCalendarRangesFollowTheZone(t *testing.T) {
 		{definition.LastMonth, "", "2030-01-31T10:00:00Z", "2029-12-01T00:00:00Z", "2030-01-01T00:00:00Z"},
 	} {
 		r, err := (&Job{Span: c.span, Zone: c.zone}).Range(instant(t, c.now))
-		if err != nil || r.From != instant(t, c.from).UnixMilli() || r.To != instant(t, c.to).UnixMilli() {
-			t.Errorf("%+v gives %v to %v (%v)", c, time.UnixMilli(r.From).UTC(), time.UnixMilli(r.To).UTC(), err)
+		if err != nil || r.FromMillis() != instant(t, c.from).UnixMilli() || r.ToMillis() != instant(t, c.to).UnixMilli() {
+			t.Errorf("%+v gives %v to %v (%v)", c, time.UnixMilli(r.FromMillis()).UTC(), time.UnixMilli(r.ToMillis()).UTC(), err)
 		}
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/internal/fanout"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
 )
 
 // The states of a job.
@@ -89,7 +90,7 @@ type attempt struct {
 	*reader
 	job
 	name      string
-	suspected history.Period      // in which the type had stale messages before the job
+	suspected windows.Span        // in which the type had stale messages before the job
 	counted   map[string]int64    // the part of Counts that the metric has
 	followers map[string][]string // see [pastsql.Rewriter.Followers]
 
@@ -127,7 +128,7 @@ func (a *attempt) loadTypes(ctx context.Context) (*catalog.Set, error) {
 func (a *attempt) resume(r *record) {
 	a.job = r.Job
 	a.Oldest = cmp.Or(a.Oldest, a.Left.To)
-	a.suspected = r.Stale.Arrived.Join(r.Forgotten.Arrived)
+	a.suspected = r.Stale.Arrived.Span().Join(r.Forgotten.Arrived.Span())
 	a.counted = maps.Clone(a.Counts)
 	a.corrections = map[device.Ref]*latest.Correction{}
 	a.unsent = map[device.Ref]*latest.Correction{}
@@ -157,7 +158,7 @@ func (a *attempt) rewrite(ctx context.Context) (err error) {
 	}
 	if len(ids) > 0 && a.Left.From < a.Left.To {
 		err := a.Rewriter.Rewrite(ctx, pastsql.Rewrite{
-			Devices: ids, Arrived: a.Left, DryRun: a.DryRun,
+			Devices: ids, Arrived: a.Left.Span(), DryRun: a.DryRun,
 			Read:    func(row *history.Row, recorded int64) ([]byte, error) { return a.readRow(ctx, row, recorded) },
 			Prepare: func(p pastsql.Piece) error { return a.prepare(ctx, p) },
 			Done:    func(p pastsql.Piece) error { return a.done(ctx, p) },
@@ -191,7 +192,7 @@ func (a *attempt) finish(r *record) {
 	r.Stale = r.Job.Stale
 	r.Stale.merge(older)
 	if !a.cover.Full {
-		r.Forgotten.remove(a.cover.Arrived, a.cover.devices())
+		r.Forgotten.remove(a.cover.Arrived.Span(), a.cover.devices())
 	}
 	r.Job.Stale = stale{}
 	r.Job.State = Done
@@ -223,7 +224,7 @@ func (a *attempt) readRow(ctx context.Context, row *history.Row, recorded int64)
 		a.Notes = append(a.Notes, fmt.Sprintf("%s: %.300s becomes %.300s", a.from.ref, describe(a.stored(row)), describe(result)))
 	}
 	if a.DryRun || !replaces(outcome) {
-		a.Stale.note(a.reader, row, outcome, a.suspected.Has(row.Time))
+		a.Stale.note(a.reader, row, outcome, a.suspected.HasMillis(row.Time))
 	}
 	if a.DryRun || row.Partition < 0 { // imports are neither in the log nor in the latest values
 		return result, nil
@@ -257,7 +258,7 @@ func (a *attempt) noteSender(row *history.Row, outcome string) {
 	f, named := a.cover.Senders[key]
 	if !named && a.frozenBytes >= maxFrozenBytes {
 		a.cover.Full = true
-		a.forgotten.add(history.Period{From: row.Time, To: row.Time + 1}, a.from.ref.Device)
+		a.forgotten.add(windows.WholeMillisecond(row.Time), a.from.ref.Device)
 		return
 	}
 	if !named {
@@ -332,18 +333,18 @@ func (a *attempt) prepare(ctx context.Context, p pastsql.Piece) error {
 	if err := a.sendLatest(ctx); err != nil {
 		return err
 	}
-	a.cover.Arrived = a.cover.Arrived.Join(p.Arrived)
+	a.cover.Arrived.Extend(p.Arrived)
 	return a.save(ctx, func(r *record) {
 		r.putCover(a.cover)
 		r.Forgotten.merge(a.forgotten)
-		r.Job.Changed = r.Job.Changed.Join(p.Changed)
+		r.Job.Changed.Extend(p.Changed)
 	})
 }
 
 func (a *attempt) done(ctx context.Context, p pastsql.Piece) error {
-	a.Left.To = p.Arrived.From
+	a.Left.To = p.Arrived.FromMillis()
 	a.Rows += p.Rows
-	a.Changed = a.Changed.Join(p.Changed)
+	a.Changed.Extend(p.Changed)
 	a.Damaged += len(p.Damaged)
 	a.Percent = 100 * a.Rows / max(a.Rows+p.RowsLeft, 1)
 	a.Error = ""

@@ -35,7 +35,7 @@ func (a *attempt) findOrphans(ctx context.Context) (found stale, err error) {
 				deleted.ref, a.from = a.from.ref, deleted
 			}
 			if a.fieldsDiffer(row) {
-				found.add(history.Period{From: row.Time, To: row.Time + 1}, a.from.ref.Device)
+				found.add(windows.WholeMillisecond(row.Time), a.from.ref.Device)
 			}
 			return nil
 		})

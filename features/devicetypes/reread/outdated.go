@@ -36,20 +36,22 @@ func (s *Service) renamesFor(pipeline string, types *catalog.Set) (all []*catalo
 // Outdated implements [pastsql.Types]. It judges the rows themselves, because a reread causes repairs before
 // it clears the type's stale period.
 func (s *Service) Outdated(ctx context.Context, o past.Options, f history.Filter, pipeline string, reads func(field string) bool) ([]history.Loss, error) {
-	var period history.Period
+	var period windows.Span
 	for _, r := range s.records.Get() {
-		period = period.Join(r.Stale.Arrived)
+		period = period.Join(r.Stale.Arrived.Span())
 	}
 	types := s.Catalog.Current()
 	suspected := s.renamesFor(pipeline, types)
 	for _, e := range suspected {
 		for field, added := range e.Added {
 			if reads(field) {
-				period = period.Join(history.Period{To: added})
+				period = period.Join(windows.SpanOfMillis(0, added))
 			}
 		}
 	}
-	f = history.Filter{From: max(f.From, period.From), To: min(f.To, period.To), Keys: f.Keys, Measured: f.Measured, Columns: history.AllColumns}
+
+	from, to := period.Common(f.Arrived()).Millis()
+	f = history.Filter{From: from, To: to, Keys: f.Keys, Measured: f.Measured, Columns: history.AllColumns}
 	if f.From >= f.To {
 		return nil, nil
 	}
@@ -72,7 +74,7 @@ func (s *Service) Outdated(ctx context.Context, o past.Options, f history.Filter
 			id = ""
 		}
 		losses[id] = history.Loss{
-			Device: id, Arrived: losses[id].Arrived.Join(history.Period{From: row.Time, To: row.Time + 1}), Measured: losses[id].Measured.Join(timesOf(row)),
+			Device: id, Arrived: losses[id].Arrived.Join(windows.WholeMillisecond(row.Time)), Measured: losses[id].Measured.Join(timesOf(row)),
 			Reason: history.LossReason(reason),
 		}
 		return nil
@@ -121,7 +123,7 @@ func (r *reader) whyOutdated(row *history.Row, suspected []*catalog.Stored, read
 }
 
 // timesOf returns a period that has each $time of a row.
-func timesOf(row *history.Row) history.Period {
+func timesOf(row *history.Row) windows.Span {
 	times := []int64{row.Time}
 	for r := range device.Readings(row.Readings).All() {
 		times = append(times, cmp.Or(r.Time, row.Time))
@@ -131,5 +133,5 @@ func timesOf(row *history.Row) history.Period {
 			times = append(times, created.Millis())
 		}
 	}
-	return history.Period{From: slices.Min(times), To: slices.Max(times) + 1}
+	return windows.BetweenMillis(slices.Min(times), slices.Max(times))
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/features/devicetypes/driver"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql/past"
+	"github.com/gemello/gemello/windows"
 )
 
 // These limits keep a type's setting within one record of the log.
@@ -54,19 +55,19 @@ func (r *record) putCover(c cover) {
 	r.Covers = slices.Insert(r.Covers, 0, c)
 	for len(r.Covers) > maxCovers || (len(r.Covers) > 1 && len(rest.Marshal(r.Covers)) > definition.MaxBytes) {
 		last := len(r.Covers) - 1
-		r.Forgotten.add(r.Covers[last].Arrived, r.Covers[last].devices()...)
+		r.Forgotten.add(r.Covers[last].Arrived.Span(), r.Covers[last].devices()...)
 		r.Covers = r.Covers[:last]
 	}
 }
 
 // Overlay implements [history.Overlay]. A row gets the readings of the newest job that has not kept the row.
-func (s *Service) Overlay(ctx context.Context, arrived history.Period) (read history.Reread, _ error) {
+func (s *Service) Overlay(ctx context.Context, arrived windows.Span) (read history.Reread, _ error) {
 	records := s.records.Get()
 	var covers []cover
 	for _, r := range records {
 		covers = append(covers, r.Covers...)
 	}
-	covers = slices.DeleteFunc(covers, func(c cover) bool { return !c.Arrived.Overlaps(arrived) })
+	covers = slices.DeleteFunc(covers, func(c cover) bool { return !c.Arrived.Span().Overlaps(arrived) })
 	slices.SortFunc(covers, func(a, b cover) int { return cmp.Compare(a.Arrived.To, b.Arrived.To) })
 	for _, c := range covers {
 		compiled, err := c.compiled()
@@ -80,7 +81,8 @@ func (s *Service) Overlay(ctx context.Context, arrived history.Period) (read his
 		read = func(row *history.Row, recorded int64) ([]byte, error) {
 			ref := refOf(row)
 			_, named := c.Senders[ref.Key()]
-			if c.Arrived.Has(row.Time) && (named || (c.Full && forgotten.mayHave(ref.Device))) {
+			coversDevice := named || (c.Full && forgotten.mayHave(ref.Device))
+			if coversDevice && c.Arrived.Span().HasMillis(row.Time) {
 				outcome, err := r.judge(ctx, c.Type.Name, row, recorded, c.PresentTwins)
 				if err != nil || outcome == Same || replaces(outcome) {
 					return r.readings, err

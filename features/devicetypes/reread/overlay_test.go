@@ -10,11 +10,12 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
 )
 
 // overlaid returns the field t of the log's rows, as a query sees it.
 func (r *rig) overlaid(log []history.Row) (all []any) {
-	read, err := r.s.Overlay(r.t.Context(), history.Period{To: r.now.UnixMilli()})
+	read, err := r.s.Overlay(r.t.Context(), windows.SpanOfMillis(0, r.now.UnixMilli()))
 	r.must(err)
 	for _, row := range log {
 		row.Readings, err = read(&row, row.Time)

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
 )
 
 const number, tenths = "t: number", "{select: {t: raw / 10.0}}"
@@ -119,7 +120,7 @@ func TestOverlayRepeatsTheJobsAndIgnoresLaterChanges(t *testing.T) {
 	r.apply(number, "{select: {t: raw * 7}}")
 	r.tag(1, `{"model":"th"}`)
 	r.want(r.column("t"), "[10 <nil> 300]")
-	read, err := r.s.Overlay(t.Context(), history.Period{To: last + 1})
+	read, err := r.s.Overlay(t.Context(), windows.BetweenMillis(0, last))
 	r.must(err)
 	for i := range log {
 		readings, err := read(&log[i], log[i].Time)

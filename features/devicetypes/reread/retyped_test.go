@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
 )
 
 // retypedRig has one message that another driver has read, and one from after the sender got its present type.
@@ -26,7 +26,7 @@ func TestRereadDoesNotEraseTheReadingsOfAnEarlierType(t *testing.T) {
 	r.reread(`{}`, `"counts":{"keptTwin":1,"same":1}`)
 	r.want(r.column("t"), "[4 5]")
 
-	read, err := r.s.Overlay(t.Context(), history.Period{To: r.now.UnixMilli()})
+	read, err := r.s.Overlay(t.Context(), windows.SpanOfMillis(0, r.now.UnixMilli()))
 	r.must(err)
 	readings, err := read(&log[0], log[0].Time)
 	r.must(err)

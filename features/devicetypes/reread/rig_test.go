@@ -24,6 +24,7 @@ import (
 	"github.com/gemello/gemello/persistence/history/historytest"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/past"
+	"github.com/gemello/gemello/windows"
 )
 
 const created = 1_800_000_000_000 // of the devices a and b
@@ -197,7 +198,7 @@ func (r *rig) NextChange() <-chan struct{}         { return nil }
 func (r *rig) CatchUpShared(context.Context) error { return nil }
 func (r *rig) Followers() map[string][]string      { return nil }
 
-func (r *rig) RepairAdvice(history.Period) []string { return nil }
+func (r *rig) RepairAdvice(windows.Span) []string { return nil }
 
 func (r *rig) WithPrefix(prefix string) (map[string][]byte, uint64) {
 	values := maps.Clone(r.values)
@@ -242,12 +243,12 @@ func (r *rig) AdmitRepair(context.Context, bool) (*pastsql.RepairPlace, error) {
 
 func (r *rig) Rewrite(_ context.Context, w pastsql.Rewrite) error {
 	for i, row := range slices.Backward(r.rows) {
-		if !w.Arrived.Has(row.Time) {
+		if !w.Arrived.HasMillis(row.Time) {
 			continue
 		}
 		readings, err := w.Read(&row, row.Time)
 		r.must(err)
-		p := pastsql.Piece{Arrived: history.Period{From: row.Time, To: w.Arrived.To}, Rows: 1, RowsLeft: int64(i)}
+		p := pastsql.Piece{Arrived: windows.SpanOfMillis(row.Time, w.Arrived.ToMillis()), Rows: 1, RowsLeft: int64(i)}
 		commit := func() error {
 			r.rows[i].Readings = slices.Clone(readings)
 			return r.step()
@@ -261,7 +262,7 @@ func (r *rig) Rewrite(_ context.Context, w pastsql.Rewrite) error {
 				return err
 			}
 		}
-		w.Arrived.To = row.Time
+		w.Arrived = w.Arrived.WithToMillis(row.Time)
 	}
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
 )
 
 // Request starts a job.
@@ -56,14 +57,14 @@ func (s *Service) start(ctx context.Context, c *rest.Call) error {
 		return err
 	}
 	if !q.DryRun {
-		times.To += settleTime.Milliseconds()
+		times.Until += windows.Ticks(settleTime)
 	}
 	status := Status{ID: rand.Text(), State: Running, DryRun: q.DryRun, PresentTwins: q.PresentTwins, Counts: map[string]int64{}}
 	return s.change(ctx, c, "start", http.StatusAccepted, func(r *record) error {
 		if r.Job.State == Running {
 			return fmt.Errorf("%w: the type is already being reread; wait, or run 'gemello type reread %s --cancel'", rest.ErrConflict, t.Name)
 		}
-		r.Job = job{Status: status, Meaning: meaningOf(t), Left: history.Period{From: times.From, To: times.To}}
+		r.Job = job{Status: status, Meaning: meaningOf(t), Left: history.PeriodOf(times.Span)}
 		return nil
 	})
 }
@@ -123,7 +124,7 @@ func (s *Service) Status(name string) Status {
 		}
 	}
 	if !j.Changed.IsZero() && !j.DryRun {
-		lines = append(lines, s.Rewriter.RepairAdvice(j.Changed)...)
+		lines = append(lines, s.Rewriter.RepairAdvice(j.Changed.Span())...)
 	}
 	j.Notes = slices.Concat(lines, j.Notes)
 	return j.Status

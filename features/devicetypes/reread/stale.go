@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
 )
 
 const maxNamed = 1000
@@ -22,11 +23,11 @@ type stale struct {
 	Unsure  bool           `json:"unsure,omitempty"` // the survey has ended before it found such a message
 }
 
-func (s *stale) add(p history.Period, devices ...string) {
-	if p.From >= p.To {
+func (s *stale) add(p windows.Span, devices ...string) {
+	if p.IsEmpty() {
 		return
 	}
-	s.Arrived = s.Arrived.Join(p)
+	s.Arrived.Extend(p)
 	for _, id := range devices {
 		if i, known := slices.BinarySearch(s.Devices, id); !known && len(s.Devices) < maxNamed {
 			s.Devices = slices.Insert(s.Devices, i, id)
@@ -35,15 +36,15 @@ func (s *stale) add(p history.Period, devices ...string) {
 }
 
 func (s *stale) merge(other stale) {
-	if other.Arrived.From < other.Arrived.To {
+	if !other.Arrived.Span().IsEmpty() {
 		s.Unsure = other.Unsure && (s.Unsure || s.Arrived.IsZero())
-		s.add(other.Arrived, other.Devices...)
+		s.add(other.Arrived.Span(), other.Devices...)
 	}
 }
 
 // remove takes out some devices, which are sorted, if a period has all the messages.
-func (s *stale) remove(p history.Period, devices []string) {
-	if len(s.Devices) < maxNamed && p.Join(s.Arrived) == p {
+func (s *stale) remove(p windows.Span, devices []string) {
+	if len(s.Devices) < maxNamed && p.Covers(s.Arrived.Span()) {
 		s.Devices = slices.DeleteFunc(s.Devices, func(id string) bool { return has(devices, id) })
 	}
 	if len(s.Devices) == 0 {
@@ -71,7 +72,7 @@ func (s *stale) note(r *reader, row *history.Row, outcome string, suspected bool
 		r.dropClockValues(row, stored, fresh)
 	}
 	if !reflect.DeepEqual(stored, fresh) {
-		s.add(history.Period{From: row.Time, To: row.Time + 1}, r.from.ref.Device)
+		s.add(windows.WholeMillisecond(row.Time), r.from.ref.Device)
 	}
 }
 
@@ -151,6 +152,6 @@ func (s *stale) affects(f history.Filter, snapshot *history.Snapshot, onlyLog bo
 	}
 	return slices.ContainsFunc(snapshot.Parts, func(p history.Part) bool {
 		info := p.Info()
-		return (info.InLog || !onlyLog) && max(info.MinTime, f.From, s.Arrived.From) < min(info.MaxTime+1, f.To, s.Arrived.To)
+		return (info.InLog || !onlyLog) && info.Arrived().Common(f.Arrived()).Overlaps(s.Arrived.Span())
 	})
 }

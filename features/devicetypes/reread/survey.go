@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/features/devicetypes/catalog"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql/past"
+	"github.com/gemello/gemello/windows"
 )
 
 const (
@@ -43,21 +44,21 @@ const (
 type search struct {
 	name    string // of the type
 	devices []string
-	arrived history.Period
+	arrived windows.Span
 	why     suspicion
 }
 
 // survey looks for stale messages, newest first. The result is also valid with an error, and then covers the
 // messages that were not read.
 func (s *Service) survey(ctx context.Context, types *catalog.Set, q search) (found stale, _ error) {
-	if len(q.devices) == 0 || q.arrived.From >= q.arrived.To {
+	if len(q.devices) == 0 || q.arrived.IsEmpty() {
 		return found, nil
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, openTime, errOutOfTime)
 	defer cancel()
 	r := s.newReader(types)
 	ids := slices.Compact(slices.Sorted(slices.Values(q.devices)))
-	f := history.Filter{From: q.arrived.From, To: q.arrived.To, Keys: ids, Columns: history.AllColumns}
+	f := history.Filter{From: q.arrived.FromMillis(), To: q.arrived.ToMillis(), Keys: ids, Columns: history.AllColumns}
 	err := s.withSnapshot(ctx, f, func(snapshot *history.Snapshot, _ past.Options) error {
 		ctx, cancel := context.WithTimeoutCause(ctx, surveyTime, errOutOfTime)
 		defer cancel()
@@ -81,7 +82,7 @@ func (s *Service) survey(ctx context.Context, types *catalog.Set, q search) (fou
 		return nil
 	})
 	if err != nil && (q.why != routine || !found.Arrived.IsZero()) {
-		found.merge(stale{Arrived: q.arrived, Devices: ids, Unsure: true})
+		found.merge(stale{Arrived: history.PeriodOf(q.arrived), Devices: ids, Unsure: true})
 	}
 	if err == nil || errors.Is(err, errNoPlace) {
 		return found, err
@@ -115,7 +116,7 @@ func (s *Service) Applied(ctx context.Context, name string, old *catalog.Entry) 
 	ids, err := s.membersOf(ctx, types, name)
 	if err == nil {
 		surveying, stop := context.WithTimeoutCause(ctx, applyTime, errOutOfTime)
-		found, _ := s.survey(surveying, types, search{name, ids, history.Period{To: s.Past.Now().UnixMilli() + 1}, readByOther})
+		found, _ := s.survey(surveying, types, search{name, ids, windows.BetweenMillis(0, s.Past.Now().UnixMilli()), readByOther})
 		stop()
 
 		err = s.update(ctx, name, nil, func(r *record) error {

@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/devicetypes/catalog"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
 )
 
 const (
@@ -208,11 +209,11 @@ func (w *watcher) see(types *catalog.Set, part *watched, doc *device.Document) {
 	}
 	q := w.joined[group]
 	if q == nil {
-		q = &search{name: t.Name, why: group.why, arrived: history.Period{From: from}}
+		q = &search{name: t.Name, why: group.why, arrived: windows.Since(windows.TickOfMillis(from))}
 		w.joined[group] = q
 	}
 	q.devices = append(q.devices, strings.Clone(ref.Device))
-	q.arrived.From = min(q.arrived.From, from)
+	q.arrived = q.arrived.Join(windows.Since(windows.TickOfMillis(from)))
 }
 
 // plan queues the surveys of the new members, and of the messages that were on their way when a type changed.
@@ -223,13 +224,13 @@ func (w *watcher) plan(types *catalog.Set) {
 		if w.types == nil && w.records.Get()[q.name].Surveyed.Sum == w.sumOf(types, q.name) {
 			continue
 		}
-		q.arrived.To = now
-		w.queue = append(w.queue, *q, search{name: q.name, devices: q.devices, arrived: history.Period{From: now, To: settled}})
+		q.arrived = q.arrived.WithToMillis(now)
+		w.queue = append(w.queue, *q, search{name: q.name, devices: q.devices, arrived: windows.SpanOfMillis(now, settled)})
 	}
 	clear(w.joined)
 	for _, t := range types.Entries {
 		if w.types != nil && w.types.Named(t.Name) != t {
-			w.queue = append(w.queue, search{name: t.Name, devices: w.devicesOf(t.Name), arrived: history.Period{From: t.Updated.UnixMilli(), To: settled}})
+			w.queue = append(w.queue, search{name: t.Name, devices: w.devicesOf(t.Name), arrived: windows.SpanOfMillis(t.Updated.UnixMilli(), settled)})
 		}
 	}
 }
@@ -253,7 +254,7 @@ func (w *watcher) sumOf(types *catalog.Set, name string) uint32 {
 func (w *watcher) surveyDue(ctx context.Context) error {
 	now := w.Past.Now().UnixMilli()
 	for {
-		i := slices.IndexFunc(w.queue, func(q search) bool { return q.arrived.To <= now })
+		i := slices.IndexFunc(w.queue, func(q search) bool { return q.arrived.ToMillis() <= now })
 		if i < 0 {
 			return nil
 		}

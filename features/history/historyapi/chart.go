@@ -113,7 +113,7 @@ func (h *handler) readChart(ctx context.Context, r *deviceRequest, points int) (
 		return nil, err
 	}
 	chart := &chartJSON{
-		From: string(pastsql.AppendTime(nil, r.From)), To: string(pastsql.AppendTime(nil, r.To)), StepMs: reducer.step, Messages: count,
+		From: string(pastsql.AppendTime(nil, r.FromMillis())), To: string(pastsql.AppendTime(nil, r.ToMillis())), StepMs: reducer.step, Messages: count,
 		Fields: reducer.result(), Truncated: reducer.truncated,
 		Newest: []chartMessage{}, Warnings: append([]warning.Coded{}, past.warnings()...),
 	}

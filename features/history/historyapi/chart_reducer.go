@@ -73,8 +73,8 @@ type chartFieldJSON struct {
 func newChartReducer(r pastsql.Range, points int) *chartReducer {
 	intervals := points / 2
 	whole := int64(intervals - 1) // the range may begin and end within an interval
-	step := max((r.To-r.From+whole-1)/whole, 1)
-	return &chartReducer{step: step, first: r.From / step, intervals: intervals, byPath: map[string]*chartField{}}
+	step := max((r.ToMillis()-r.FromMillis()+whole-1)/whole, 1)
+	return &chartReducer{step: step, first: r.FromMillis() / step, intervals: intervals, byPath: map[string]*chartField{}}
 }
 
 // add takes a message or a reading whose time is within the range, in any order. Its events are those that

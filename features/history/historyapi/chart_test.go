@@ -17,6 +17,7 @@ import (
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
 )
 
 // chart requests the chart of the device d.
@@ -80,10 +81,10 @@ func TestEachIntervalKeepsItsExtremes(t *testing.T) {
 	for seed := range uint64(200) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		from := random.Int64N(1000)
-		r, most := pastsql.Range{From: from, To: from + 1 + random.Int64N(300)}, minChartPoints+random.IntN(40)
+		r, most := pastsql.Range{Span: windows.SpanOfMillis(from, from+1+random.Int64N(300))}, minChartPoints+random.IntN(40)
 		c := newChartReducer(r, most)
 		byInterval := map[int64][]float64{}
-		for time := r.From; time < r.To; time++ {
+		for time := r.FromMillis(); time < r.ToMillis(); time++ {
 			value := float64(random.IntN(50))
 			c.add(time, fmt.Appendf(nil, `{"v":%v}`, value))
 			byInterval[time/c.step] = append(byInterval[time/c.step], value)
@@ -184,7 +185,7 @@ func FuzzChartReducer(f *testing.F) {
 	f.Add([]byte(`[{"a":{"b":1e3,"\ud800":-0}},{"a":2}]`))
 	f.Add([]byte("{\"\xff\":1}"))
 	f.Fuzz(func(t *testing.T, body []byte) {
-		c := newChartReducer(pastsql.Range{To: 10}, minChartPoints)
+		c := newChartReducer(pastsql.Range{Span: windows.SpanOfMillis(0, 10)}, minChartPoints)
 		c.add(9, body)
 		if _, err := json.Marshal(c.result()); err != nil || len(c.fields) > latest.MaxFields {
 			t.Errorf("%d fields: %v", len(c.fields), err)

@@ -20,11 +20,11 @@ func (run *sqlRun) widenRange() {
 	if run.Measured {
 		start, read = earliest.Measured, "readings that were measured"
 	}
-	usual := run.From
+	usual := run.FromMillis()
 	if start != windows.Unset {
-		run.From = min(run.From, millis(start))
+		run.Span = run.WithFromMillis(min(run.FromMillis(), millis(start)))
 	}
-	isCut := func(t windows.Tick) bool { return t != windows.Unset && millis(t) < run.From }
+	isCut := func(t windows.Tick) bool { return t != windows.Unset && millis(t) < run.FromMillis() }
 	var cause string
 	switch mentioned, open := sql.Mentioned(run.query.Plans); {
 	case !slices.ContainsFunc(run.query.Sources, func(source string) bool { return source != pastsql.Twins }):
@@ -33,12 +33,12 @@ func (run *sqlRun) widenRange() {
 		cause = "WHERE has a condition on a time"
 	case open && isCut(mentioned):
 		cause = "The query refers to an earlier time"
-	case open && run.query.Staged && run.From < usual:
+	case open && run.query.Staged && run.FromMillis() < usual:
 		cause = "A source has no condition on its time"
 	default:
 		return
 	}
 	run.warnings = append(run.warnings, warning.Coded{Code: "defaultRange", Message: fmt.Sprintf(
 		"%s, but the query has read only the %s since %s; to include earlier records, choose a range, for example with --from 30d",
-		cause, read, pastsql.AppendTime(nil, run.From))})
+		cause, read, pastsql.AppendTime(nil, run.FromMillis()))})
 }

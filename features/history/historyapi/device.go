@@ -147,7 +147,7 @@ func (h *handler) checkKnown(ctx context.Context, r *deviceRequest) error {
 		return nil
 	}
 	return fmt.Errorf("%w, and the history has no messages from it between %s and %s; check the ID with gemello device list, or choose an earlier start if it was deleted",
-		err, pastsql.AppendTime(nil, r.From), pastsql.AppendTime(nil, r.To))
+		err, pastsql.AppendTime(nil, r.FromMillis()), pastsql.AppendTime(nil, r.ToMillis()))
 }
 
 func isNotFound(err error) bool {

@@ -28,9 +28,9 @@ type devicePast struct {
 // openDevice takes a snapshot with the given columns, and with those that select and order the
 // messages. The caller must close it.
 func (h *handler) openDevice(ctx context.Context, r *deviceRequest, columns history.Columns) (*devicePast, error) {
-	f := history.Filter{From: r.From, To: r.To}
+	f := history.Filter{From: r.FromMillis(), To: r.ToMillis()}
 	if r.Measured {
-		f = past.MeasuredFilter(r.From, r.To)
+		f = past.MeasuredFilter(r.Millis())
 	}
 	f.Keys = []string{r.Device}
 	f.Columns |= columns | history.Module | history.Time | history.Partition | history.Offset

@@ -120,7 +120,10 @@ func (p *place) Run(ctx context.Context, q *past.Query, r pastsql.Request) (stat
 // run runs a query. The caller explains and counts the outcome, which may depend on further steps.
 func (p *place) run(ctx context.Context, q *past.Query, r pastsql.Request) (past.Stats, error) {
 	o := p.Options(q.ReadsTwin)
-	o.From, o.To, o.Measured, o.Limit, o.SkipDamaged = r.From, r.To, r.Measured, r.Limit, r.SkipDamaged
+	o.From, o.To = r.Millis()
+	o.Measured = r.Measured
+	o.Limit = r.Limit
+	o.SkipDamaged = r.SkipDamaged
 	o.ByArrival, o.AllVersions, o.WholeWindows = r.Arrival, r.AllVersions, r.WholeWindows
 	o.Row, o.Values, o.Warn = r.Row, r.Values, r.Warn
 	o.Progress = func(progress past.Progress) {

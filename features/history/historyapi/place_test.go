@@ -22,6 +22,7 @@ import (
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/sql/past"
+	"github.com/gemello/gemello/windows"
 )
 
 func (b *bench) listed() []running.Query {
@@ -189,7 +190,7 @@ func TestAQueryOnAPlaceFromAdmitHasTheTimeLimitToo(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer place.Release()
-		if _, err := place.Run(t.Context(), q, pastsql.Request{Range: pastsql.Range{To: testNow.UnixMilli()}}); !errors.Is(err, rest.ErrQueryTimeout) {
+		if _, err := place.Run(t.Context(), q, pastsql.Request{Range: pastsql.Range{Span: windows.SpanOfMillis(0, testNow.UnixMilli())}}); !errors.Is(err, rest.ErrQueryTimeout) {
 			t.Errorf("the query has ended with %v", err)
 		}
 	})

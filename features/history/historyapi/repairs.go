@@ -56,7 +56,7 @@ func (s *Service) Keeps(ctx context.Context, source string) (pastsql.Kept, error
 }
 
 // Imported implements pastsql.Repairs.
-func (s *Service) Imported(ctx context.Context) (periods []history.Period, _ error) {
+func (s *Service) Imported(ctx context.Context) (periods []windows.Span, _ error) {
 	snapshot, err := s.Reader.Open(ctx, history.Devices, history.Filter{To: windows.MaxTick.Millis(), OnlyImported: true})
 	if err != nil {
 		return nil, err
@@ -64,7 +64,7 @@ func (s *Service) Imported(ctx context.Context) (periods []history.Period, _ err
 	defer snapshot.Close()
 	for _, part := range snapshot.Parts {
 		info := part.Info()
-		periods = append(periods, history.Period{From: info.MinTime, To: info.MaxTime + 1})
+		periods = append(periods, info.Arrived())
 	}
 	return periods, nil
 }

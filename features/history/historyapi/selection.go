@@ -28,11 +28,11 @@ type selection struct {
 
 // of returns what the range has of a message, or nil. The result is valid until the next call.
 func (s *selection) of(row *history.Row) *selected {
-	m, wanted := &s.current, history.Period{From: s.From, To: s.To}
+	m := &s.current
 	*m = selected{Row: row, readings: m.readings[:0], first: row.Time, last: row.Time}
 	all := 0
 	for r := range measured.Readings(row) {
-		if all++; !s.Measured || wanted.Has(r.Time) {
+		if all++; !s.Measured || s.HasMillis(r.Time) {
 			m.readings = append(m.readings, r)
 		}
 	}
@@ -41,7 +41,7 @@ func (s *selection) of(row *history.Row) *selected {
 		return m
 	case all == 0:
 		m.first = measured.Message(row)
-		if m.last = m.first; wanted.Has(m.first) {
+		if m.last = m.first; s.HasMillis(m.first) {
 			return m
 		}
 	case len(m.readings) > 0:

@@ -182,7 +182,7 @@ func (h *handler) execute(ctx context.Context, run *sqlRun, w *export.Response) 
 	for _, coded := range run.warnings {
 		w.Warn(coded)
 	}
-	wantsAll := run.postgres && run.From == 0 && !pastsql.HasStart(run.query)
+	wantsAll := run.postgres && run.FromMillis() == 0 && !pastsql.HasStart(run.query)
 	r := pastsql.Request{
 		Range: run.Range, Limit: run.limit, SkipDamaged: run.skipDamaged, AllVersions: run.allVersions,
 		Row: out.add,
@@ -208,7 +208,7 @@ func (h *handler) execute(ctx context.Context, run *sqlRun, w *export.Response) 
 		return export.Status{}, causeOf(ctx, err)
 	}
 	summary := Summary{
-		Columns: out.names.list, From: string(pastsql.AppendTime(nil, run.From)), To: string(pastsql.AppendTime(nil, run.To)),
+		Columns: out.names.list, From: string(pastsql.AppendTime(nil, run.FromMillis())), To: string(pastsql.AppendTime(nil, run.ToMillis())),
 		Truncated: stats.Truncated, RowsScanned: stats.Records, ElapsedMs: max(h.Now().Sub(began).Milliseconds(), 0), CanBePipeline: run.query.IsPipeline,
 		ByWindow: stats.ByWindow,
 	}

@@ -35,7 +35,7 @@ type Fleet interface {
 // when the scan reaches it.
 func (s *Service) openTwins(user users.User, f history.Filter) (*history.Snapshot, error) {
 	// In a range by measurement, f.From is earlier than the range, and the query would drop the rows.
-	p := &twinsPart{service: s, keys: f.Keys, paths: f.Fields, time: max(f.From, f.Measured.From)}
+	p := &twinsPart{service: s, keys: f.Keys, paths: f.Fields, time: max(f.From, f.Measured.FromMillis())}
 	if user.Limited() {
 		var err error
 		if p.group, err = group.Parse(user.Devices); err != nil {

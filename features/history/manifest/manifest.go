@@ -211,7 +211,7 @@ func (m *Manifest) Size() (rows, bytes int64) {
 
 // MayHaveImport reports whether the file can have rows of an import.
 func (f *File) MayHaveImport(im *history.Import) bool {
-	return f.FirstImport <= im.Number && im.Number <= f.LastImport && f.Arrived().Overlaps(im.Period)
+	return f.FirstImport <= im.Number && im.Number <= f.LastImport && f.Arrived().Overlaps(im.Period.Span())
 }
 
 // KeptImports returns a copy of the imports that can still have rows.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
 )
 
 const (
@@ -62,13 +63,14 @@ func (r *Removal) join(other Removal) {
 	if other.Arrived.To > r.Arrived.To {
 		r.Cause = other.Cause
 	}
-	r.Arrived = r.Arrived.Join(other.Arrived)
+	r.Arrived.Extend(other.Arrived.Span())
+
 	if r.Measured.IsZero() || other.Measured.IsZero() {
 		r.Measured = history.Period{}
 	} else {
-		r.Measured = r.Measured.Join(other.Measured)
+		r.Measured.Extend(other.Measured.Span())
 	}
 }
 
 // Arrived returns the arrival times of the file's rows.
-func (f *File) Arrived() history.Period { return history.Period{From: f.MinTime, To: f.MaxTime + 1} }
+func (f *File) Arrived() windows.Span { return windows.BetweenMillis(f.MinTime, f.MaxTime) }

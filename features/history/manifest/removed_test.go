@@ -19,7 +19,7 @@ func TestRemovalsAreBoundedAndHideNothing(t *testing.T) {
 		m.AddRemoval(Removal{Arrived: history.Period{From: i * apart, To: i*apart + 1}, Imported: true})
 	}
 	for i := range int64(2 * maxRemovals) {
-		if len(m.Removed) != maxRemovals || !slices.ContainsFunc(m.Removed, func(r Removal) bool { return r.Imported && r.Arrived.Has(i*apart) }) {
+		if len(m.Removed) != maxRemovals || !slices.ContainsFunc(m.Removed, func(r Removal) bool { return r.Imported && r.Arrived.Span().HasMillis(i*apart) }) {
 			t.Fatalf("import %d and the %d removals %v", i, len(m.Removed), m.Removed)
 		}
 	}

@@ -98,7 +98,7 @@ func Bounds(row *history.Row) (least, greatest int64) {
 }
 
 // Times returns the period that has a row's arrival and all of its times of measurement.
-func Times(row *history.Row) history.Period {
+func Times(row *history.Row) windows.Span {
 	least, greatest := Bounds(row)
-	return history.Period{From: min(least, row.Time), To: max(greatest, row.Time) + 1}
+	return windows.BetweenMillis(min(least, row.Time), max(greatest, row.Time))
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
 )
 
 // copiedParts returns the parts for the records that were copied to the history, and the time from
@@ -36,8 +37,8 @@ func (q *query) copiedParts(ctx context.Context) ([]history.Part, manifest.Begin
 		return fromFiles(q.filter), begin, nil
 	}
 	sortParts(parts)
-	q.fromLog = history.Period{From: parts[0].Info().MinTime, To: begin.Time}
-	before, after := q.filter.Within(math.MinInt64, q.fromLog.From), q.filter.Within(q.fromLog.To, math.MaxInt64)
+	q.fromLog = windows.SpanOfMillis(parts[0].Info().MinTime, begin.Time)
+	before, after := q.filter.Within(math.MinInt64, q.fromLog.FromMillis()), q.filter.Within(q.fromLog.ToMillis(), math.MaxInt64)
 	switch {
 	case q.logHasEverything():
 		begin = logBegin

@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/windows"
 )
 
 // failures collects the files that the scans of a snapshot could not read.
@@ -39,7 +40,7 @@ func (f *failures) get() ([]history.Loss, error) {
 }
 
 func lossOf(f *manifest.File, reason history.LossReason) history.Loss {
-	return history.Loss{Arrived: f.Arrived(), Measured: f.Measured, Imported: isImported(*f), Reason: reason}
+	return history.Loss{Arrived: f.Arrived(), Measured: f.Measured.Span(), Imported: isImported(*f), Reason: reason}
 }
 
 // lossThrough returns the loss of all records that had arrived by a time. The time 0 gives an empty loss.
@@ -47,7 +48,7 @@ func lossThrough(ms int64, reason history.LossReason) history.Loss {
 	if ms == 0 {
 		return history.Loss{}
 	}
-	return history.Loss{Arrived: history.Period{To: ms + 1}, Reason: reason}
+	return history.Loss{Arrived: windows.BetweenMillis(0, ms), Reason: reason}
 }
 
 // losses implements [history.Snapshot.Losses].
@@ -77,18 +78,18 @@ func (q *query) losses(ctx context.Context) ([]history.Loss, error) {
 		all = append(all, q.lossesOfHistory(log)...)
 	} else {
 		all = append(all, lossThrough(log.trimmed, history.LostFromLog), lossThrough(log.replaced, history.LostWithTopic),
-			history.Loss{Arrived: facts.Imported, Imported: true, Reason: history.LostFile})
+			history.Loss{Arrived: facts.Imported.Span(), Imported: true, Reason: history.LostFile})
 		if q.o.Setback != nil {
 			lost := q.o.Setback()
-			all = append(all, history.Loss{Arrived: lost, Reason: history.LostToSetback, GoneBy: lost.To})
+			all = append(all, history.Loss{Arrived: lost, Reason: history.LostToSetback, GoneBy: lost.ToMillis()})
 		}
 	}
 	if q.source != history.Devices { // in a topic, $time can be a member of the payload
 		for i := range all {
-			all[i].Measured = history.Period{}
+			all[i].Measured = windows.Span{}
 		}
 	}
-	return slices.DeleteFunc(all, func(l history.Loss) bool { return l.Arrived.From >= l.Arrived.To }), nil
+	return slices.DeleteFunc(all, func(l history.Loss) bool { return l.Arrived.IsEmpty() }), nil
 }
 
 // logLosses has, for each cause, the time through which the log may lack records, or 0.
@@ -149,7 +150,7 @@ func (q *query) lossesOfHistory(log logLosses) []history.Loss {
 		all = append(all, lossThrough(log.replaced, history.LostWithTopic))
 	}
 	for _, g := range slices.Concat(m.Gaps, q.resumed.Gaps) {
-		loss := history.Loss{Arrived: history.Period{From: g.From, To: g.To + 1}, Reason: history.LostInGap}
+		loss := history.Loss{Arrived: windows.BetweenMillis(g.From, g.To), Reason: history.LostInGap}
 		if g.Cause != manifest.LogRetention { // retention deletes records long after their arrival
 			loss.GoneBy = g.To
 		}
@@ -157,7 +158,7 @@ func (q *query) lossesOfHistory(log logLosses) []history.Loss {
 	}
 	var copied []history.Loss
 	for _, r := range m.Removals() {
-		loss := history.Loss{Arrived: r.Arrived, Measured: r.Measured, Imported: r.Imported, Reason: reasonOf(r.Cause)}
+		loss := history.Loss{Arrived: r.Arrived.Span(), Measured: r.Measured.Span(), Imported: r.Imported, Reason: reasonOf(r.Cause)}
 		if r.Imported {
 			all = append(all, loss)
 		} else {
@@ -170,12 +171,12 @@ func (q *query) lossesOfHistory(log logLosses) []history.Loss {
 	// The log was read in place of all files of a period, also of those that remain; see copiedParts.
 	for i := range m.Files {
 		if f := &m.Files[i]; !isImported(*f) && f.Arrived().Overlaps(q.fromLog) {
-			copied = append(copied, endBefore(lossOf(f, reasonOf(m.Begin.Cause)), q.fromLog.To))
+			copied = append(copied, endBefore(lossOf(f, reasonOf(m.Begin.Cause)), q.fromLog.ToMillis()))
 		}
 	}
 	for _, loss := range copied {
 		if oneTopic || (q.view.Devices && log.trimmed > 0) {
-			loss = endBefore(loss, lossThrough(log.trimmed, loss.Reason).Arrived.To)
+			loss = endBefore(loss, lossThrough(log.trimmed, loss.Reason).Arrived.ToMillis())
 		}
 		all = append(all, loss)
 	}
@@ -184,8 +185,8 @@ func (q *query) lossesOfHistory(log logLosses) []history.Loss {
 
 // endBefore limits a loss to the records that arrived before a time.
 func endBefore(l history.Loss, ms int64) history.Loss {
-	l.Arrived.To = min(l.Arrived.To, ms)
-	l.Measured.To = min(l.Measured.To, ms+sql.MaxClockLead.Millis())
+	l.Arrived = l.Arrived.WithToMillis(min(l.Arrived.ToMillis(), ms))
+	l.Measured = l.Measured.WithToMillis(min(l.Measured.ToMillis(), ms+sql.MaxClockLead.Millis()))
 	return l
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/features/history/recorder"
 	"github.com/gemello/gemello/persistence/destination"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
 )
 
 func TestOnlyFilesWithTheTimesOfMeasurementAreRead(t *testing.T) {
@@ -30,7 +31,7 @@ func TestOnlyFilesWithTheTimesOfMeasurementAreRead(t *testing.T) {
 		r.append(message("a", "log", device.HeaderReadings, line(-51)), message("a", "plain"))
 
 		s, err := New(Options{Log: r.log, Hub: "hub", Store: store}).Open(t.Context(), history.Devices, history.Filter{
-			From: minute(-66), To: math.MaxInt64, Columns: history.AllColumns, Measured: history.Period{From: minute(-60), To: minute(0)},
+			From: minute(-66), To: math.MaxInt64, Columns: history.AllColumns, Measured: windows.SpanOfMillis(minute(-60), minute(0)),
 		})
 		must(t, err)
 		defer s.Close()

@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
 )
 
 // manifestTimeout is how long a query waits for a location that does not answer.
@@ -36,7 +37,7 @@ type Options struct {
 	// Facts returns what the hub has noted about a source, and Setback returns the period whose records the log
 	// has lost in its last setback. Either may be nil.
 	Facts   func(ctx context.Context, source string) (witness.Facts, error)
-	Setback func() history.Period
+	Setback func() windows.Span
 	// Overlay corrects the readings in the device log. It may be nil.
 	Overlay history.Overlay
 	// QuickTimeout is how long a query waits for the location if the log covers the query's range. With 0,
@@ -109,8 +110,8 @@ type query struct {
 	vanished   bool               // the source has had files that are not at the location
 	view       *logsource.View    // nil if the log is not read
 	resumed    logsource.Resumed
-	labeledLog bool           // a survey of the log has met a row with a label
-	fromLog    history.Period // in which the log is read in place of the files
+	labeledLog bool         // a survey of the log has met a row with a label
+	fromLog    windows.Span // in which the log is read in place of the files
 	failures   failures
 }
 
@@ -247,7 +248,7 @@ func (q *query) loadManifest(ctx context.Context) (*manifest.Manifest, error) {
 
 func filesFor(m *manifest.Manifest, filter history.Filter) (files []manifest.File) {
 	if m.Source != history.Devices { // in a topic, $time can be a member of the payload
-		filter.Measured = history.Period{}
+		filter.Measured = windows.Span{}
 	}
 	for _, f := range m.Files {
 		if !filter.OnlyLog && mayHave(&f, filter) {

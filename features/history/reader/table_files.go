@@ -17,7 +17,7 @@ const windowLead = int64(newest.Lead / time.Millisecond)
 // firstArrival returns the earliest arrival time that a filter with a Table needs, if rows are written at
 // most lead milliseconds before their window's end.
 func firstArrival(f history.Filter, lead int64) int64 {
-	return max(min(f.From, max(f.Table.Windows.From, 0)-lead), f.Table.Arrival.From)
+	return max(min(f.From, max(f.Table.Windows.FromMillis(), 0)-lead), f.Table.Arrival.FromMillis())
 }
 
 // mayHave reports whether a file can have rows that a filter selects.
@@ -26,7 +26,7 @@ func mayHave(f *manifest.File, filter history.Filter) bool {
 	case filter.Table.IsZero():
 		return f.MayHave(filter)
 	case f.Labels.Records() == 0:
-		return f.MaxTime >= firstArrival(filter, windowLead) && f.MinTime < filter.Table.Arrival.To
+		return f.MaxTime >= firstArrival(filter, windowLead) && f.MinTime < filter.Table.Arrival.ToMillis()
 	}
 	return filter.Selects(&history.PartInfo{MinTime: f.MinTime, MaxTime: f.MaxTime, Labels: f.Labels})
 }

@@ -123,7 +123,7 @@ func TestQueriesReadTheSameTableInTheLogAndInFiles(t *testing.T) {
 		m, _, err := store.Load(t.Context(), "t")
 		must(t, err)
 		q := &query{Reader: New(Options{Store: store}), source: "t"}
-		filter := history.Filter{Paged: true, Table: history.TableFilter{Windows: history.Period{From: minute(-500), To: minute(-499)}, Arrival: history.Always()}}
+		filter := history.Filter{Paged: true, Table: history.TableFilter{Windows: windows.SpanOfMillis(minute(-500), minute(-499)), Arrival: history.Always()}}
 		last := m.Files[len(m.Files)-1]
 		want := last.Labels
 		for _, last.Labels = range []newest.Summary{want, {}} {
@@ -192,7 +192,7 @@ func TestOldWindowsOfOneKeyNeedFewRecordsOfTheLog(t *testing.T) {
 		r.commitAt(9, result("7", 0, 2, rowid.Label{Version: 2}))
 		rd := New(Options{Log: r.log, Hub: "hub"})
 		f := history.Filter{From: minute(0), To: math.MaxInt64, Keys: []string{"7"}}
-		f.Table = history.TableFilter{Windows: history.Period{From: minute(0), To: minute(1)}, Arrival: history.Always()}
+		f.Table = history.TableFilter{Windows: windows.SpanOfMillis(minute(0), minute(1)), Arrival: history.Always()}
 		for range 2 {
 			rows, err := table.Open(t.Context(), rd, "t", f, table.Options{Windows: f.Table.Windows})
 			must(t, err)

@@ -16,7 +16,7 @@ const maxGapWarnings = 5
 func (q *query) warnings(begin manifest.Begin) (all []warning.Coded) {
 	measured := q.filter.Measured
 	if begin.Cause == manifest.NothingOlder && !measured.IsZero() && !q.vanished {
-		if measured.From < begin.Time {
+		if measured.FromMillis() < begin.Time {
 			all = append(all, warning.Coded{Code: history.BeginsLater, Message: fmt.Sprintf(
 				"the range begins before the history does: no record arrived before %s, so the only earlier readings are those that were sent late", text(begin.Time))})
 		}
@@ -44,7 +44,7 @@ func (q *query) warnings(begin manifest.Begin) (all []warning.Coded) {
 		default:
 			message += "the topic was created again, or the hub was restored, before they were copied to the history"
 		}
-		if !measured.IsZero() && g.From >= measured.To {
+		if !measured.IsZero() && g.From >= measured.ToMillis() {
 			message += "; they may have had late readings of the range"
 		}
 		all = append(all, warning.Coded{Code: history.Gap, Message: message})

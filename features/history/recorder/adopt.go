@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/features/history/rowfile"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
 )
 
 // An import adds rows to the history of the devices, past the log. It takes two steps:
@@ -91,7 +92,7 @@ func (r *Recorder) Adopt(ctx context.Context, request string, staged manifest.Fi
 		if err != nil {
 			return 0, err
 		}
-		e.note.Period = all
+		e.note.Period = history.PeriodOf(all)
 		if added, err = s.adopt(ctx, staged, from, e); err != nil {
 			return 0, err
 		}
@@ -124,7 +125,7 @@ func (r *Recorder) edit(ctx context.Context, request string, change func(context
 			return nil
 		}
 		now, _ := s.clock()
-		e := &importEdit{s: s, imports: current.KeptImports(), note: manifest.Unannounced{Imported: now}, removedSpans: map[string]Span{}}
+		e := &importEdit{s: s, imports: current.KeptImports(), note: manifest.Unannounced{Imported: now}, removedSpans: map[string]DeviceSpan{}}
 		e.receipt.Request = request
 		rows, err = change(bound, s, e)
 		s.release(e.written...)
@@ -216,7 +217,7 @@ func (s *session) adopt(ctx context.Context, staged manifest.File, from Origin, 
 				buffers[day] = new(rowfile.Buffer)
 			}
 			row.Partition = history.ImportPartition(im.Number, from.Raw)
-			im.Period = im.Period.Join(history.Period{From: row.Time, To: row.Time + 1})
+			im.Period.Extend(windows.WholeMillisecond(row.Time))
 			buffers[day].Add(row)
 		}
 		return nil

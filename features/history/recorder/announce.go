@@ -7,28 +7,32 @@ import (
 	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/features/history/measured"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
 )
 
 // An import is announced after its commit, because a repair that begins earlier would not find the rows. A crash
 // between the two steps must not lose the announcement, so the commit also sets [manifest.Manifest.Unannounced].
 // A further commit clears that member. If the member is left over, the tidier announces its period for all devices.
 
-// Span has the times of some imported readings of a device. An empty Device stands for all devices.
-type Span struct {
+// DeviceSpan has the times of some imported readings of a device. An empty Device stands for all devices.
+type DeviceSpan struct {
 	Device string
-	history.Period
+	windows.Span
 }
 
 // spansOf returns the spans of a staged file, and the period of all spans. A pause of a day begins a new span.
-func (s *session) spansOf(ctx context.Context, staged manifest.File) (spans []Span, all history.Period, err error) {
-	day := s.o.Day.Milliseconds()
+func (s *session) spansOf(ctx context.Context, staged manifest.File) (spans []DeviceSpan, all windows.Span, err error) {
+	day := windows.Ticks(s.o.Day)
 	err = s.eachRow(ctx, staged, rowsOf(nil, history.Key|history.Time|history.Properties|history.Readings), func(row *history.Row) error {
 		times := measured.Times(row)
 		all = all.Join(times)
-		if last := len(spans) - 1; last >= 0 && spans[last].Device == string(row.Key) && times.From < spans[last].To+day {
-			spans[last].Period = spans[last].Join(times)
+
+		last := len(spans) - 1
+		sameDevice := last >= 0 && spans[last].Device == string(row.Key)
+		if sameDevice && times.First() < spans[last].End()+day {
+			spans[last].Span = spans[last].Join(times)
 		} else {
-			spans = append(spans, Span{string(row.Key), times})
+			spans = append(spans, DeviceSpan{Device: string(row.Key), Span: times})
 		}
 		return nil
 	})
@@ -39,12 +43,12 @@ func (s *session) spansOf(ctx context.Context, staged manifest.File) (spans []Sp
 func (s *session) announceLeftover(ctx context.Context) error {
 	current, _ := s.manifests()
 	if left := current.Unannounced; !left.IsZero() && s.o.Announce != nil {
-		return s.announce(ctx, left.Imported, []Span{{Period: left.Period}})
+		return s.announce(ctx, left.Imported, []DeviceSpan{{Span: left.Span()}})
 	}
 	return nil
 }
 
-func (s *session) announce(ctx context.Context, imported int64, spans []Span) error {
+func (s *session) announce(ctx context.Context, imported int64, spans []DeviceSpan) error {
 	if err := s.o.Announce(ctx, imported, spans); err != nil {
 		return fmt.Errorf("the imported readings have changed, but the hub cannot start their repairs yet, and keeps trying: %w", err)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
 )
 
 // The memory of a row is taken as firstRowBytes until rows have been seen, and at least as minRowBytes.
@@ -168,7 +169,7 @@ func (s *session) read(ctx context.Context, view *logsource.View, position *mani
 	}()
 	var correct history.Reread
 	if view.Devices && s.o.Overlay != nil {
-		if correct, err = s.o.Overlay(ctx, history.Period{From: position.Through, To: view.Now}); err != nil {
+		if correct, err = s.o.Overlay(ctx, windows.SpanOfMillis(position.Through, view.Now)); err != nil {
 			return false, err
 		}
 	}

@@ -32,7 +32,7 @@ func (r *rig) wantLosses(rd history.Reader, keys []string, want ...string) {
 	}
 	var got []string
 	for _, l := range losses {
-		got = append(got, l.Device+lost(days(l.Arrived.From), days(l.Arrived.To), l.Reason))
+		got = append(got, l.Device+lost(days(l.Arrived.FromMillis()), days(l.Arrived.ToMillis()), l.Reason))
 	}
 	if !slices.Equal(got, want) {
 		r.t.Fatalf("the losses are %q, want %q", got, want)
@@ -109,13 +109,13 @@ func TestAnImportIsAnnouncedAfterItsCommitAlsoAcrossACrash(t *testing.T) {
 	var got []string
 	var failure error
 	announcing := func(o *Options) {
-		o.Announce = func(ctx context.Context, _ int64, spans []Span) error {
+		o.Announce = func(ctx context.Context, _ int64, spans []DeviceSpan) error {
 			s := n.open(history.Devices, allTime)
 			defer s.Close()
 			visible, err := bodies(ctx, s)
 			must(t, err)
 			for _, span := range spans {
-				got = append(got, fmt.Sprintf("%s@%d sees %d", span.Device, start.Sub(time.UnixMilli(span.From))/day, len(visible)))
+				got = append(got, fmt.Sprintf("%s@%d sees %d", span.Device, start.Sub(time.UnixMilli(span.FromMillis()))/day, len(visible)))
 			}
 			return failure
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/features/history/rowfile"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
 )
 
 var (
@@ -24,7 +25,7 @@ var (
 // Replacement gives new readings to the rows of some devices in a period.
 type Replacement struct {
 	Devices []string // in ascending order; nil means all
-	Arrived history.Period
+	Arrived windows.Span
 	DryRun  bool
 	// Read gets each of those rows once, unless the row is deleted.
 	Read history.Reread
@@ -82,7 +83,7 @@ func (r *replacer) run(ctx context.Context) error {
 	var growth int64
 	defer func() { r.s.release(written...) }()
 	// Of two readings with the same time, the later arrival is the latest value, so the order matters.
-	byArrival := func(a, b manifest.File) int { return cmp.Compare(a.Arrived().From, b.Arrived().From) }
+	byArrival := func(a, b manifest.File) int { return cmp.Compare(a.MinTime, b.MinTime) }
 	for _, f := range slices.SortedFunc(slices.Values(r.before.Files), byArrival) {
 		if !f.Arrived().Overlaps(r.Arrived) {
 			continue
@@ -126,13 +127,13 @@ func (r *replacer) checkGrowth(ctx context.Context, growth int64) error {
 // because the new file inherits [manifest.File.Purged].
 func (r *replacer) selects(f *manifest.File, row *history.Row) bool {
 	_, listed := slices.BinarySearch(r.Devices, string(row.Key))
-	return (listed || r.Devices == nil) && r.Arrived.Has(row.Time) && !r.deleted.Hides(row.Key, row.Time, f.Purged)
+	return (listed || r.Devices == nil) && r.Arrived.HasMillis(row.Time) && !r.deleted.Hides(row.Key, row.Time, f.Purged)
 }
 
 // firstChange reads the selected rows of a file until one of them changes. It then returns errChanged, with the
 // number of rows that it has read, and the new readings. A dry run reads all selected rows.
 func (r *replacer) firstChange(ctx context.Context, f manifest.File) (rows int64, readings []byte, err error) {
-	filter := history.Filter{From: r.Arrived.From, To: r.Arrived.To, Keys: r.Devices, Columns: history.AllColumns}
+	filter := history.Filter{From: r.Arrived.FromMillis(), To: r.Arrived.ToMillis(), Keys: r.Devices, Columns: history.AllColumns}
 	err = r.s.eachRow(ctx, f, filter, func(row *history.Row) (err error) {
 		if !r.selects(&f, row) {
 			return nil

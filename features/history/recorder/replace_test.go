@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
 )
 
 func TestReplaceReadsOlderFilesFirst(t *testing.T) {
@@ -18,7 +19,7 @@ func TestReplaceReadsOlderFilesFirst(t *testing.T) {
 	}
 	var times []int64
 	must(t, n.Replace(t.Context(), Replacement{
-		Devices: []string{"x"}, Arrived: history.Period{To: math.MaxInt64},
+		Devices: []string{"x"}, Arrived: windows.SpanOfMillis(0, math.MaxInt64),
 		Read: func(row *history.Row, _ int64) ([]byte, error) {
 			times = append(times, row.Time)
 			return row.Readings, nil

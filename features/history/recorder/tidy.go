@@ -96,7 +96,7 @@ func (s *session) removalOf(f *manifest.File, cause manifest.Cause) manifest.Rem
 	if s.source != history.Devices { // a record can be about any earlier time, and its producer may have dated it far ahead
 		return manifest.Removal{Arrived: history.Period{To: s.o.dateOf(f) + 1}, Cause: cause}
 	}
-	return manifest.Removal{Arrived: f.Arrived(), Measured: f.Measured, Imported: f.Imported != 0, Cause: cause}
+	return manifest.Removal{Arrived: history.PeriodOf(f.Arrived()), Measured: f.Measured, Imported: f.Imported != 0, Cause: cause}
 }
 
 // otherManifests returns the manifests of the sources with which this source shares the size limit.

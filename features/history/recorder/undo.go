@@ -45,7 +45,7 @@ type importEdit struct {
 	note             manifest.Unannounced
 	receipt          manifest.Receipt
 	removed          int64
-	removedSpans     map[string]Span // by device
+	removedSpans     map[string]DeviceSpan // by device
 }
 
 // remove takes the rows for which drop returns true out of a file. drop may see a row twice, and must keep
@@ -59,7 +59,8 @@ func (e *importEdit) remove(ctx context.Context, f manifest.File, keys []string,
 				im.Added--
 			}
 			id, times := string(row.Key), measured.Times(row)
-			e.removedSpans[id], e.note.Period = Span{id, e.removedSpans[id].Join(times)}, e.note.Join(times)
+			e.removedSpans[id] = DeviceSpan{Device: id, Span: e.removedSpans[id].Join(times)}
+			e.note.Extend(times)
 		}
 		return nil
 	})
@@ -88,7 +89,7 @@ func (e *importEdit) apply(m *manifest.Manifest) {
 }
 
 // announce starts the repairs for the removed rows and for some added rows.
-func (e *importEdit) announce(ctx context.Context, added ...Span) error {
+func (e *importEdit) announce(ctx context.Context, added ...DeviceSpan) error {
 	if e.s.o.Announce == nil {
 		return nil
 	}

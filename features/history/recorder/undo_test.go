@@ -91,9 +91,9 @@ func TestARawImportAndAnImportForANewerDeviceReplaceRows(t *testing.T) {
 func TestAnUndoIsAnnouncedAfterACrash(t *testing.T) {
 	r := newEditRig(t)
 	var failure error
-	var last []Span
+	var last []DeviceSpan
 	announcing := func(o *Options) {
-		o.Announce = func(_ context.Context, _ int64, spans []Span) error {
+		o.Announce = func(_ context.Context, _ int64, spans []DeviceSpan) error {
 			last = spans
 			return failure
 		}
@@ -101,7 +101,7 @@ func TestAnUndoIsAnnouncedAfterACrash(t *testing.T) {
 	n := r.node(announcing)
 	n.mustWork()
 	r.as("i", false, start).mustAdopt(n, 1, "a", []string{"x"}, 3)
-	want := []Span{{Period: last[0].Period}}
+	want := []DeviceSpan{{Span: last[0].Span}}
 	failure = errKilled
 	_, err := n.Undo(t.Context(), manifest.RandomID(), "i")
 	wantError(t, err, "keeps trying")

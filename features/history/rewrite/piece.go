@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/features/history/recorder"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
 )
 
 const (
@@ -23,18 +24,23 @@ const (
 
 // newestPiece cuts a piece from the end of a period. The piece begins where a file begins, so that few files are
 // written twice.
-func newestPiece(extents []history.PartInfo, period history.Period) pastsql.Piece {
+func newestPiece(extents []history.PartInfo, period windows.Span) pastsql.Piece {
 	slices.SortFunc(extents, func(a, b history.PartInfo) int { return cmp.Compare(b.MinTime, a.MinTime) })
+
 	p := pastsql.Piece{Arrived: period}
 	for i, e := range extents {
-		if from := max(e.MinTime, period.From); (p.Rows < pieceRows && i < pieceExtents) || from == p.Arrived.From {
-			p.Arrived.From, p.Rows = from, p.Rows+e.Rows
+		grown := period.WithFromMillis(max(e.MinTime, period.FromMillis()))
+		hasRoom := p.Rows < pieceRows && i < pieceExtents
+		if hasRoom || grown == p.Arrived {
+			p.Arrived = grown
+			p.Rows += e.Rows
 		} else {
 			p.RowsLeft += e.Rows
 		}
 	}
+
 	if p.RowsLeft == 0 {
-		p.Arrived.From = period.From
+		p.Arrived = period
 	}
 	return p
 }
@@ -45,7 +51,7 @@ type piece struct {
 	reread  history.Reread
 	pace    func() error
 	paced   time.Time
-	devices map[string]history.Period
+	devices map[string]windows.Span
 }
 
 // read is a [history.Reread].
@@ -75,12 +81,12 @@ func (p *piece) readBatch(b *history.Batch) (err error) {
 	return err
 }
 
-func (p *piece) spans() (list []recorder.Span) {
+func (p *piece) spans() (list []recorder.DeviceSpan) {
 	if len(p.devices) > maxDevices {
-		return []recorder.Span{{Period: p.Changed}}
+		return []recorder.DeviceSpan{{Span: p.Changed}}
 	}
 	for id, times := range p.devices {
-		list = append(list, recorder.Span{Device: id, Period: times})
+		list = append(list, recorder.DeviceSpan{Device: id, Span: times})
 	}
 	return list
 }

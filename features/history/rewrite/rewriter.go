@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
 )
 
 // retryInterval is how often a rewriter looks for repairs that were not started, or for room for new files.
@@ -33,7 +34,7 @@ type Rewriter struct {
 	Reader   history.Reader     // hides deleted rows, and applies the overlay
 	Facts    witness.Store
 	// Announce starts the repairs for changed readings, and ends the cached results of queries.
-	Announce func(context.Context, []recorder.Span) error
+	Announce func(context.Context, []recorder.DeviceSpan) error
 	// Pace leaves the CPU to the node's other work for a moment.
 	Pace func(context.Context) error
 
@@ -47,7 +48,7 @@ func (w *Rewriter) Rewrite(ctx context.Context, r pastsql.Rewrite) error {
 			return err
 		}
 	}
-	for r.Arrived.From < r.Arrived.To {
+	for !r.Arrived.IsEmpty() {
 		done, err := w.nextPiece(ctx, r)
 		switch {
 		case errors.Is(err, recorder.ErrCrowded) && pause.For(ctx, retryInterval):
@@ -60,7 +61,7 @@ func (w *Rewriter) Rewrite(ctx context.Context, r pastsql.Rewrite) error {
 		if err := r.Done(done); err != nil {
 			return err
 		}
-		r.Arrived.To = done.Arrived.From
+		r.Arrived.Until = done.Arrived.After
 	}
 	return nil
 }
@@ -76,14 +77,15 @@ func (w *Rewriter) nextPiece(ctx context.Context, r pastsql.Rewrite) (pastsql.Pi
 	if err := w.announceLeftover(ctx); err != nil {
 		return pastsql.Piece{}, err
 	}
-	p := &piece{Piece: newestPiece(extents, r.Arrived), reread: r.Read, pace: func() error { return w.Pace(ctx) }, devices: map[string]history.Period{}}
+	p := &piece{Piece: newestPiece(extents, r.Arrived), reread: r.Read, pace: func() error { return w.Pace(ctx) }, devices: map[string]windows.Span{}}
 	prepare := func(damaged []string) error {
 		p.Damaged = damaged
 		if err := w.readLog(ctx, r.Devices, p); err != nil || r.DryRun {
 			return err
 		}
 		err := w.Facts.Change(ctx, history.Devices, func(f *witness.Facts) {
-			f.Rewritten, f.Unannounced = f.Rewritten.Join(p.Changed), f.Unannounced.Join(p.Changed)
+			f.Rewritten.Extend(p.Changed)
+			f.Unannounced.Extend(p.Changed)
 		})
 		if err != nil {
 			return err
@@ -102,8 +104,8 @@ func (w *Rewriter) nextPiece(ctx context.Context, r pastsql.Rewrite) (pastsql.Pi
 }
 
 // logParts returns the parts that queries read from the log. Such parts need no open snapshot.
-func (w *Rewriter) logParts(ctx context.Context, devices []string, arrived history.Period) ([]history.Part, error) {
-	s, err := w.Reader.Open(ctx, history.Devices, history.Filter{From: arrived.From, To: arrived.To, Keys: devices, Columns: history.AllColumns, OnlyLog: true})
+func (w *Rewriter) logParts(ctx context.Context, devices []string, arrived windows.Span) ([]history.Part, error) {
+	s, err := w.Reader.Open(ctx, history.Devices, history.Filter{From: arrived.FromMillis(), To: arrived.ToMillis(), Keys: devices, Columns: history.AllColumns, OnlyLog: true})
 	if err != nil {
 		return nil, err
 	}
@@ -153,10 +155,10 @@ func (w *Rewriter) announceLeftover(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return w.announce(ctx, facts.Unannounced, []recorder.Span{{Period: facts.Unannounced}})
+	return w.announce(ctx, facts.Unannounced.Span(), []recorder.DeviceSpan{{Span: facts.Unannounced.Span()}})
 }
 
-func (w *Rewriter) announce(ctx context.Context, changed history.Period, spans []recorder.Span) error {
+func (w *Rewriter) announce(ctx context.Context, changed windows.Span, spans []recorder.DeviceSpan) error {
 	if changed.IsZero() {
 		return nil
 	}
@@ -164,14 +166,14 @@ func (w *Rewriter) announce(ctx context.Context, changed history.Period, spans [
 		return fmt.Errorf("cannot start the repairs for the new readings: %w", err)
 	}
 	return w.Facts.Change(ctx, history.Devices, func(f *witness.Facts) {
-		if f.Unannounced == changed { // otherwise another leader has added times
+		if f.Unannounced.Span() == changed { // otherwise another leader has added times
 			f.Unannounced = history.Period{}
 		}
 	})
 }
 
 // Changed implements [pastsql.Rewriter].
-func (w *Rewriter) Changed(ctx context.Context) (history.Period, error) {
+func (w *Rewriter) Changed(ctx context.Context) (windows.Span, error) {
 	facts, err := w.Facts.Load(ctx, history.Devices)
-	return facts.Rewritten, err
+	return facts.Rewritten.Span(), err
 }

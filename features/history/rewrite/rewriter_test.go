@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/features/history/recorder"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
 )
 
 func TestOnlyTheSelectedRowsChange(t *testing.T) {
@@ -26,14 +27,15 @@ func TestOnlyTheSelectedRowsChange(t *testing.T) {
 	r.send("a")
 	must(t, r.deleted.Add(t.Context(), "c", r.now().UnixMilli(), device.Audit{}))
 	before, request := r.files(), r.request()
-	request.Arrived.From, request.DryRun = from, true
+	request.Arrived = request.Arrived.WithFromMillis(from)
+	request.DryRun = true
 	must(t, r.Rewrite(t.Context(), request))
 	r.want(counts{"a": 4, "b": 2})
 
 	request.DryRun = false
 	must(t, r.Rewrite(t.Context(), request))
 	r.want(counts{"a": 1, newA: 3, "b": 2})
-	want := []recorder.Span{{Device: "a", Period: history.Period{From: from - hour, To: from + 1001}}}
+	want := []recorder.DeviceSpan{{Device: "a", Span: windows.SpanOfMillis(from-hour, from+1001)}}
 	if r.read != 6 || !slices.Equal(r.announced, want) {
 		t.Errorf("%d rows were read, and %v was announced; want 6 and %v", r.read, r.announced, want)
 	}
@@ -89,7 +91,7 @@ func TestRepairsStartAfterAnInterruptionAtAnyStep(t *testing.T) {
 			}})
 			r.file("aab")
 			announce := r.Announce
-			r.Announce = func(ctx context.Context, _ []recorder.Span) error { return ctx.Err() }
+			r.Announce = func(ctx context.Context, _ []recorder.DeviceSpan) error { return ctx.Err() }
 			if r.Rewrite(ctx, r.request()) == nil {
 				t.Fatal("the rewrite was not interrupted")
 			}
@@ -98,7 +100,7 @@ func TestRepairsStartAfterAnInterruptionAtAnyStep(t *testing.T) {
 			must(t, r.Rewrite(t.Context(), r.request()))
 			r.want(counts{newA: 2, "b": 1})
 			facts, err := r.Facts.Load(t.Context(), history.Devices)
-			if len(r.announced) == 0 || r.announced[0].Period != facts.Rewritten || !facts.Unannounced.IsZero() {
+			if len(r.announced) == 0 || r.announced[0].Span != facts.Rewritten.Span() || !facts.Unannounced.IsZero() {
 				t.Errorf("%v was announced, and the facts are %+v: %v", r.announced, facts, err)
 			}
 		})

@@ -22,6 +22,7 @@ import (
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/persistence/logtest"
+	"github.com/gemello/gemello/windows"
 )
 
 const (
@@ -48,10 +49,10 @@ type rig struct {
 	store    *manifest.Store
 	deleted  *deletions.Store
 
-	covered   history.Period // by the overlay
-	read      int            // calls of Read
+	covered   windows.Span // by the overlay
+	read      int          // calls of Read
 	done      []pastsql.Piece
-	announced []recorder.Span
+	announced []recorder.DeviceSpan
 }
 
 // newRig returns a rig whose history is off.
@@ -74,7 +75,7 @@ func newRig(t *testing.T) *rig {
 	must(t, err)
 	t.Cleanup(r.appender.Close)
 	r.deleted, r.Facts, r.Pace = deletions.NewStore(shared), witness.Store{Settings: shared}, context.Context.Err
-	r.Announce = func(_ context.Context, spans []recorder.Span) error {
+	r.Announce = func(_ context.Context, spans []recorder.DeviceSpan) error {
 		r.announced = append(r.announced, spans...)
 		return nil
 	}
@@ -129,10 +130,10 @@ func drive(row *history.Row) []byte {
 	return device.Readings(nil).Append(row.Time-hour, fmt.Appendf(nil, `{"level":%s}`, row.Body))
 }
 
-func (r *rig) overlay(_ context.Context, arrived history.Period) (read history.Reread, _ error) {
+func (r *rig) overlay(_ context.Context, arrived windows.Span) (read history.Reread, _ error) {
 	if r.covered.Overlaps(arrived) {
 		read = func(row *history.Row, _ int64) ([]byte, error) {
-			if string(row.Key) == "b" || !r.covered.Has(row.Time) {
+			if string(row.Key) == "b" || !r.covered.HasMillis(row.Time) {
 				return row.Readings, nil
 			}
 			return drive(row), nil
@@ -143,7 +144,7 @@ func (r *rig) overlay(_ context.Context, arrived history.Period) (read history.R
 
 func (r *rig) request() pastsql.Rewrite {
 	return pastsql.Rewrite{
-		Devices: []string{"a", "c"}, Arrived: history.Period{To: r.now().UnixMilli()},
+		Devices: []string{"a", "c"}, Arrived: windows.SpanOfMillis(0, r.now().UnixMilli()),
 		Read: func(row *history.Row, _ int64) ([]byte, error) {
 			r.read++
 			return drive(row), nil

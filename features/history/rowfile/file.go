@@ -103,7 +103,9 @@ func (f *File) Parts(filter history.Filter) []history.Part {
 		oldest, newest = max(oldest, filter.From), min(newest, filter.To-1)
 		if last == nil || len(filter.Keys) != 1 {
 			last = &part{file: f, filter: filter, info: history.PartInfo{MinTime: oldest, MaxTime: newest}}
-			last.info.Measured, last.info.File, last.info.Paged = f.summary.Measured, f.name, filter.Paged && f.fields != nil
+			last.info.Measured = f.summary.Measured.Span()
+			last.info.File = f.name
+			last.info.Paged = filter.Paged && f.fields != nil
 			parts = append(parts, last)
 		}
 		last.groups = append(last.groups, group)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/gemello/gemello/features/history/shred"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
 )
 
 func TestAFileOfAnEarlierReleaseMergesWithReadings(t *testing.T) {
@@ -23,7 +24,7 @@ func TestAFileOfAnEarlierReleaseMergesWithReadings(t *testing.T) {
 	const created, driven = 1_767_225_600_000, 1_767_000_000_000 // the first is the creation time of a message in the file
 	old := open(t, data, summary)
 	rows, err := read(old, everything)
-	wanted := history.Filter{To: everything.To, Measured: history.Period{From: created, To: created + 1}}
+	wanted := history.Filter{To: everything.To, Measured: windows.WholeMillisecond(created)}
 	if err != nil || len(rows) != 2 || old.HasReadings() || !summary.MayHave(wanted) {
 		t.Fatalf("the file has the rows %v (%v)", rows, err)
 	}

@@ -64,7 +64,12 @@ func (s *Summary) MayHave(f history.Filter) bool {
 	if s.MaxTime < f.From || s.MinTime >= f.To {
 		return false
 	}
-	return f.Measured.IsZero() || s.Measured.IsZero() || s.Measured.From < f.Measured.To && f.Measured.From < s.Measured.To
+
+	stored, wanted := s.Measured.Span(), f.Measured
+	if stored.IsZero() || wanted.IsZero() { // unknown, or not asked for
+		return true
+	}
+	return stored.After < wanted.Until && wanted.After < stored.Until
 }
 
 // schema returns the root of a file's schema. It names an encoding only for the columns that may have a

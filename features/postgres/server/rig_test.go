@@ -148,7 +148,7 @@ func (p place) Options(bool) past.Options { return past.Options{ScratchDir: p.ri
 func (p place) Release()                  { <-p.rig.place }
 
 func (p place) Run(ctx context.Context, q *past.Query, r pastsql.Request) (past.Stats, error) {
-	return q.Run(ctx, past.Options{To: r.To, Measured: r.Measured, Values: r.Values, Warn: r.Warn, ScratchDir: p.rig.dir})
+	return q.Run(ctx, past.Options{To: r.ToMillis(), Measured: r.Measured, Values: r.Values, Warn: r.Warn, ScratchDir: p.rig.dir})
 }
 
 func (r *rig) Sources(context.Context, users.User) ([]string, error) {

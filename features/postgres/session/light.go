@@ -69,7 +69,7 @@ func (p *portal) runLight(ctx context.Context, q *past.Query, memory int64) erro
 	size := 0
 	add := func(item resultItem) { items, size = append(items, item), size+itemBytes(item) }
 	_, err := q.Run(ctx, past.Options{
-		To: pastsql.Everything.To, Measured: true, Workers: 1, MaxMemory: memory,
+		To: pastsql.Everything.ToMillis(), Measured: true, Workers: 1, MaxMemory: memory,
 		MaxDisk: 1 << 10, // less than any block, so no file is created
 		Warn:    func(w warning.Coded) { add(resultItem{Notice: w.Message}) },
 		Values: func(row []windows.Value) error {

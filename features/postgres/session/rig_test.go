@@ -88,7 +88,7 @@ func (r *rig) Start(ctx context.Context, _ pastsql.Task) (context.Context, pasts
 func (r *rig) Run(ctx context.Context, q *past.Query, request pastsql.Request) (past.Stats, error) {
 	if r.answer == nil { // the query generates its own rows
 		return q.Run(ctx, past.Options{
-			To: pastsql.Everything.To, Measured: true, Workers: 1, MaxMemory: 64 << 20, ScratchDir: r.dir, Values: request.Values,
+			To: pastsql.Everything.ToMillis(), Measured: true, Workers: 1, MaxMemory: 64 << 20, ScratchDir: r.dir, Values: request.Values,
 		})
 	}
 	return past.Stats{}, r.answer(ctx, request)

@@ -26,7 +26,7 @@ func (p *part) Info() history.PartInfo {
 	if t.byArrival || info.Labels.Labeled == 0 {
 		return info
 	}
-	info.MinTime, info.MaxTime = max(info.Labels.FirstEnd, t.o.Windows.From), min(info.Labels.LastEnd, t.o.Windows.To-1)
+	info.MinTime, info.MaxTime = max(info.Labels.FirstEnd, t.o.Windows.FromMillis()), min(info.Labels.LastEnd, t.o.Windows.LastMillis())
 	if info.Labels.Unlabeled > 0 {
 		info.MinTime, info.MaxTime = min(info.MinTime, p.info.MinTime), max(info.MaxTime, p.info.MaxTime)
 	}
@@ -38,7 +38,7 @@ func (p *part) standsAlone(parts []*part) bool {
 	own, together := p.info.Labels, p.info.Labels
 	for _, other := range parts {
 		labels := other.info.Labels
-		if labels.HasWindows(own.FirstEnd, own.LastEnd) || (labels.Unlabeled > 0 && other.info.MaxTime >= own.FirstEnd) {
+		if labels.HasWindows(windows.BetweenMillis(own.FirstEnd, own.LastEnd)) || (labels.Unlabeled > 0 && other.info.MaxTime >= own.FirstEnd) {
 			together.Merge(labels)
 		}
 	}
@@ -48,7 +48,7 @@ func (p *part) standsAlone(parts []*part) bool {
 // describe is a [newest.Scan] of the part.
 func (p *part) describe(ctx context.Context, need *newest.Need, visit func(*newest.Record)) error {
 	labels := p.info.Labels
-	if p.damage != nil || (labels.Unlabeled == 0 && !labels.HasWindows(need.FirstEnd, need.LastEnd)) {
+	if p.damage != nil || (labels.Unlabeled == 0 && !labels.HasWindows(need.Ends)) {
 		return nil
 	}
 	columns := history.Key | history.Time | history.Properties
@@ -58,7 +58,7 @@ func (p *part) describe(ctx context.Context, need *newest.Need, visit func(*newe
 	c := cursor{part: p}
 	return p.source.Scan(ctx, func(b *history.Batch) error {
 		err := c.walk(b, func(i int) error {
-			isNeeded := c.end >= need.FirstEnd && c.end <= need.LastEnd && (labels.Revisions > 0 || p.table.o.Windows.Has(c.end))
+			isNeeded := need.Ends.HasMillis(c.end) && (labels.Revisions > 0 || p.table.o.Windows.HasMillis(c.end))
 			if c.record.Labeled && !isNeeded {
 				return nil
 			}

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/rowid"
 	"github.com/gemello/gemello/windows/rowid/newest"
 )
@@ -16,7 +17,7 @@ import (
 type Options struct {
 	// Windows selects the rows with a label by the ends of their windows. If it is zero, the filter selects
 	// them by the arrival of their newest version.
-	Windows history.Period
+	Windows windows.Span
 	// Withdrawn keeps a withdrawn row if it is the newest version.
 	Withdrawn bool
 	// MaxMemory is what Open may use until it returns, in bytes; 0 is 32 MiB.
@@ -33,8 +34,8 @@ type Table struct {
 	*history.Snapshot
 
 	o         Options
-	arrival   history.Period // selects the rows without a label
-	byArrival bool           // and also those with a label
+	arrival   windows.Span // selects the rows without a label
+	byArrival bool         // and also those with a label
 	index     *newest.Index
 }
 
@@ -43,7 +44,7 @@ func Open(ctx context.Context, r history.Reader, topic string, f history.Filter,
 	if o.Pace == nil {
 		o.Pace = context.Context.Err
 	}
-	t := &Table{o: o, arrival: history.Period{From: f.From, To: f.To}, byArrival: o.Windows.IsZero(), index: &newest.Index{}}
+	t := &Table{o: o, arrival: f.Arrived(), byArrival: o.Windows.IsZero(), index: &newest.Index{}}
 	f.Columns |= history.Key | history.Time | history.Body
 	if err := t.open(ctx, r, topic, f); err != nil {
 		return nil, err
@@ -59,7 +60,7 @@ func Open(ctx context.Context, r history.Reader, topic string, f history.Filter,
 // open opens the snapshot of all versions of the rows.
 func (t *Table) open(ctx context.Context, r history.Reader, topic string, f history.Filter) (err error) {
 	if t.byArrival { // only the rows of the range can tell which windows are needed
-		f.Table = history.TableFilter{Windows: history.Always(), Arrival: history.Period{From: f.From, To: math.MaxInt64}}
+		f.Table = history.TableFilter{Windows: history.Always(), Arrival: windows.SpanOfMillis(f.From, math.MaxInt64)}
 		t.Snapshot, err = r.Open(ctx, topic, f)
 		if err != nil {
 			return err
@@ -69,7 +70,7 @@ func (t *Table) open(ctx context.Context, r history.Reader, topic string, f hist
 			return nil
 		}
 		t.Close()
-		t.o.Windows = history.Period{From: found.FirstEnd, To: found.LastEnd + 1}
+		t.o.Windows = windows.BetweenMillis(found.FirstEnd, found.LastEnd)
 	}
 	f.Table = history.TableFilter{Windows: t.o.Windows, Arrival: history.Always()}
 	t.Snapshot, err = r.Open(ctx, topic, f)
@@ -78,8 +79,8 @@ func (t *Table) open(ctx context.Context, r history.Reader, topic string, f hist
 
 // Summarize describes all versions of the rows that [Open] would give for some windows, and possibly further
 // records. It costs far less than reading the rows.
-func Summarize(ctx context.Context, r history.Reader, topic string, f history.Filter, windows history.Period) (newest.Summary, error) {
-	t := &Table{o: Options{Windows: windows}}
+func Summarize(ctx context.Context, r history.Reader, topic string, f history.Filter, ends windows.Span) (newest.Summary, error) {
+	t := &Table{o: Options{Windows: ends}}
 	if err := t.open(ctx, r, topic, f); err != nil {
 		return newest.Summary{}, err
 	}
@@ -106,7 +107,7 @@ func (t *Table) resolve(ctx context.Context) (err error) {
 	var parts []*part
 	for i, p := range t.Parts {
 		// The revisions of other windows can only replace rows without a label.
-		if info := p.Info(); all.Unlabeled > 0 || info.Labels.HasWindows(t.o.Windows.From, t.o.Windows.To-1) {
+		if info := p.Info(); all.Unlabeled > 0 || info.Labels.HasWindows(t.o.Windows) {
 			parts = append(parts, &part{table: t, source: p, info: info, number: int32(i)})
 		}
 	}
@@ -137,9 +138,9 @@ func (t *Table) resolve(ctx context.Context) (err error) {
 // selects reports whether a row is in the range. The times are in Unix milliseconds.
 func (t *Table) selects(labeled bool, arrival, windowEnd int64) bool {
 	if !labeled {
-		return t.arrival.Has(arrival)
+		return t.arrival.HasMillis(arrival)
 	}
-	return t.o.Windows.Has(windowEnd) && (!t.byArrival || t.arrival.Has(arrival))
+	return t.o.Windows.HasMillis(windowEnd) && (!t.byArrival || t.arrival.HasMillis(arrival))
 }
 
 // Each calls visit with each row, in no particular order. The label is nil if the row has none. Both are

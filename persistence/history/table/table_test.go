@@ -32,7 +32,7 @@ func TestOnlyPartsThatCanHaveVersionsAreCompared(t *testing.T) {
 		"large":     {[][]history.Row{window(1, 1, 3), window(2, 1, newest.ManyRecords), window(1, 2, 1)}, 2, newest.ManyRecords + 3},
 	} {
 		r := &historytest.Reader{Sources: map[string][][]history.Row{"t": c.parts}}
-		table, err := Open(t.Context(), r, "t", history.Filter{To: 9}, Options{Windows: history.Period{To: 9}})
+		table, err := Open(t.Context(), r, "t", history.Filter{To: 9}, Options{Windows: windows.SpanOfMillis(0, 9)})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -82,7 +82,7 @@ func (r *repair) eachEarlier(t *topic, ends windows.Span, visit func(*history.Ro
 				return err
 			case all.Records() == 0, onlyCurrent && beyond == 0 && r.withdraws(): // see cutShort
 				continue
-			case onlyCurrent && beyond == 0 && all.HasWindows(lastEnds[0].Millis(), read.Last().Millis()):
+			case onlyCurrent && beyond == 0 && all.HasWindows(periodOf(windows.Between(lastEnds[0], read.Last()))):
 				return nil
 			case onlyCurrent && all.LastEnd > ends.Last().Millis() && all.LastEnd <= read.Last().Millis():
 				return nil

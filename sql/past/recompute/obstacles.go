@@ -19,7 +19,7 @@ type obstacle struct {
 	ends   windows.Span
 	device string // "": any device
 	// For laterLoss: the lost records could be read only in this period, in Unix milliseconds.
-	readable history.Period
+	readable windows.Span
 }
 
 // cause is what the obstacles have in common that can be merged.
@@ -57,9 +57,9 @@ func (o *obstacle) mayBeCountedIn(written *row) bool {
 	case o.kind != laterLoss || written == nil:
 		return false
 	case written.label.Repaired: // its version is a time from before the repair began to read
-		return written.arrival >= o.readable.From && int64(written.label.Version/1000) < o.readable.To
+		return written.arrival >= o.readable.FromMillis() && int64(written.label.Version/1000) < o.readable.ToMillis()
 	}
-	return (o.countedLive || written.label.Revision > 0) && written.arrival >= o.readable.From
+	return (o.countedLive || written.label.Revision > 0) && written.arrival >= o.readable.FromMillis()
 }
 
 // obstacles is a bounded set. When it is full, obstacles become wider; none is dropped.
@@ -142,7 +142,7 @@ func (r *repair) noteLoss(source string, loss history.Loss) {
 	if loss.Device != "" && !r.wants(loss.Device) {
 		return
 	}
-	loss.Arrived.To = min(loss.Arrived.To, windows.MaxTick.Millis())
+	loss.Arrived = loss.Arrived.WithToMillis(min(loss.Arrived.ToMillis(), windows.MaxTick.Millis()))
 	for _, out := range r.outputs {
 		senders, limited := sql.Senders(out.query.Parts())
 		if source == history.Devices && loss.Device != "" && limited && !slices.Contains(senders, loss.Device) {
@@ -158,20 +158,20 @@ func (r *repair) noteLoss(source string, loss history.Loss) {
 
 func (r *repair) noteLossOfLeaf(out *output, leaf *sql.Query, loss history.Loss) {
 	if _, refillable := r.o.Refills[leaf.Source]; refillable && loss.Reason == history.LostWithTopic {
-		r.noteHole(out, Hole{leaf.Source, windows.MinTick, tickOf(loss.Arrived.To) + r.definition.Early, loss.Arrived.To})
+		r.noteHole(out, Hole{leaf.Source, windows.MinTick, tickOf(loss.Arrived.ToMillis()) + r.definition.Early, loss.Arrived.ToMillis()})
 		return
 	}
 	d, o := &r.definition, obstacle{cause: cause{reason: string(loss.Reason)}, device: loss.Device}
 	add := func(late, early windows.Tick) {
 		events := loss.EventTimes(leaf.TimedByMeasurement(), late.Millis(), early.Millis())
-		o.ends = out.query.Affected(windows.Between(tickOf(events.From), tickOf(events.To)-1))
+		o.ends = out.query.Affected(windows.Between(tickOf(events.FromMillis()), tickOf(events.ToMillis())-1))
 		out.add(o, r.ends)
 	}
 	if leaf.Timestamp == nil {
 		add(0, 0)
 		return
 	}
-	uncertain := out.query.Affected(windows.Between(tickOf(loss.Arrived.From)-d.Repair, tickOf(loss.Arrived.From)))
+	uncertain := out.query.Affected(windows.Between(tickOf(loss.Arrived.FromMillis())-d.Repair, tickOf(loss.Arrived.FromMillis())))
 	tookRows := loss.GoneBy != 0 && loss.Device == "" && d.Repair > 0
 	if tookRows {
 		o.reason += "; repaired rows before that time lack any late readings among the lost records, so added rows are marked as incomplete"
@@ -184,7 +184,7 @@ func (r *repair) noteLossOfLeaf(out *output, leaf *sql.Query, loss history.Loss)
 	// The reader of a chain waits for its writer, however long that takes.
 	o.kind, o.countedLive = laterLoss, !leaf.FromDevices || d.OnLate == "accept"
 	o.reason = string(loss.Reason) + ", and the rows may have counted late readings among the lost records"
-	o.readable = history.Period{From: loss.Arrived.From, To: cmp.Or(loss.GoneBy, math.MaxInt64)}
+	o.readable = windows.SpanOfMillis(loss.Arrived.FromMillis(), cmp.Or(loss.GoneBy, math.MaxInt64))
 	add(windows.MaxSpan, 0)
 }
 

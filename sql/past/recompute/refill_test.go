@@ -22,7 +22,7 @@ func TestAChainIsRepairedWhereItsSourceWasRefilled(t *testing.T) {
 		"+3 ~0 -0 =0":                   {{Began: after, Ends: ends(0, 30)}, {Began: after, Ends: ends(30, 72)}},
 	} {
 		r := started(t, sums(byHour), hourly(72, "a"))
-		r.Losses["output"] = []history.Loss{{Arrived: history.Period{To: hour(100).Millis()}, Reason: history.LostWithTopic}}
+		r.Losses["output"] = []history.Loss{{Arrived: windows.SpanOfMillis(0, hour(100).Millis()), Reason: history.LostWithTopic}}
 		r.o.Refills = map[string][]Refill{"output": refills}
 		r.expect(reader, hours(24, 72), want)
 	}
@@ -31,7 +31,7 @@ func TestAChainIsRepairedWhereItsSourceWasRefilled(t *testing.T) {
 func TestAChainIsRefilledAsIncompleteAfterADeletion(t *testing.T) {
 	reader := define("SELECT SUM(v) AS v INTO daily FROM output TIMESTAMP BY t GROUP BY " + byDay)
 	r := started(t, sums(byHour), hourly(72, "a"))
-	r.Losses["output"] = []history.Loss{{Arrived: history.Period{To: hour(100).Millis()}, Reason: history.LostWithTopic}}
+	r.Losses["output"] = []history.Loss{{Arrived: windows.SpanOfMillis(0, hour(100).Millis()), Reason: history.LostWithTopic}}
 	r.o.Refills = map[string][]Refill{"output": {{
 		Began: hour(101).Time(), Ends: windows.Between(hour(0), hour(72)), Partial: []windows.Span{windows.Between(hour(1), hour(30))},
 	}}}
@@ -41,7 +41,7 @@ func TestAChainIsRefilledAsIncompleteAfterADeletion(t *testing.T) {
 
 func TestARefillReportsALaterGapThatMayHaveHadLateReadings(t *testing.T) {
 	r, d, gap := newRig(t), sums(byHour), lost(99.2, 99.7, "")
-	d.Repair, gap.GoneBy = hour(96)-t0, gap.Arrived.To
+	d.Repair, gap.GoneBy = hour(96)-t0, gap.Arrived.ToMillis()
 	r.Losses[history.Devices] = []history.Loss{gap}
 	r.store(hourly(6, "a")...)
 	r.expect(d, hours(1, 3), "+3 ~0 -0 =0")
@@ -72,7 +72,7 @@ func TestRowsBeforeAGapStayIncompleteThroughAChain(t *testing.T) {
 	reader := define("SELECT deviceId, SUM(v) AS v INTO daily FROM output TIMESTAMP BY t GROUP BY deviceId, " + byDay)
 	r := started(t, writer, hourly(1, "b"))
 	r.expect(reader, hours(24, 24), "+1 ~0 -0 =0")
-	writer.Repair, gap.GoneBy = hour(200)-t0, gap.Arrived.To
+	writer.Repair, gap.GoneBy = hour(200)-t0, gap.Arrived.ToMillis()
 	r.Losses[history.Devices] = []history.Loss{gap}
 	r.store(hourly(1, "a")...)
 	for _, want := range []string{"+1 ~0 -0 =1", "+0 ~1 -0 =1", "+0 ~0 -1 =1"} {

@@ -51,7 +51,7 @@ func TestIncompleteAndPartialRowsAreReplaced(t *testing.T) {
 }
 
 func lost(from, to float64, id string) history.Loss {
-	return history.Loss{Arrived: history.Period{From: hour(from).Millis(), To: hour(to).Millis()}, Device: id, Reason: history.LostInGap}
+	return history.Loss{Arrived: windows.SpanOfMillis(hour(from).Millis(), hour(to).Millis()), Device: id, Reason: history.LostInGap}
 }
 
 func TestRowsWithLostInputAreKept(t *testing.T) {
@@ -74,7 +74,7 @@ func TestRowsWithLostInputAreKept(t *testing.T) {
 			r, readings := newRig(t), hourly(6, "a", "b")
 			r.live(c.d, readings)
 			r.store(slices.DeleteFunc(readings, func(m reading) bool {
-				return c.loss.Arrived.Has(m.arrival.Millis()) && (c.loss.Device == "" || c.loss.Device == m.device)
+				return c.loss.Arrived.HasMillis(m.arrival.Millis()) && (c.loss.Device == "" || c.loss.Device == m.device)
 			})...)
 			r.store(late("a", 2.2))
 			r.Losses[history.Devices] = []history.Loss{c.loss}

@@ -106,8 +106,8 @@ func (r *repair) readWritten() error {
 	return nil
 }
 
-func periodOf(t windows.Span) history.Period {
-	return history.Period{From: t.First().Millis(), To: t.Last().Millis() + 1}
+func periodOf(t windows.Span) windows.Span {
+	return windows.BetweenMillis(t.First().Millis(), t.Last().Millis())
 }
 
 // eachWritten visits the newest versions of all writers' rows with some ends, also if they are withdrawn. It also

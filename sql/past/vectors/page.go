@@ -204,12 +204,14 @@ func (p *Page) addUnknown(rows *history.RowSet, t term) error {
 
 // KeepMeasured removes the rows that were not measured in a period. If member is not nil, that member of the
 // payload may be the time of a row, and the rows that have it are added to single instead.
-func (p *Page) KeepMeasured(rows *history.RowSet, period history.Period, member []string, single *history.RowSet) error {
+func (p *Page) KeepMeasured(rows *history.RowSet, period windows.Span, member []string, single *history.RowSet) error {
 	t := p.termOf(sql.Term{Path: member, Origin: sql.FromMeasured})
 	if err := p.addUnknown(single, t); err != nil {
 		return err
 	}
-	b, wanted := p.bounds(t), interval{lowInt: ticks(period.From), highInt: ticks(period.To) - 1}
+
+	b := p.bounds(t)
+	wanted := interval{lowInt: ticks(period.FromMillis()), highInt: ticks(period.ToMillis()) - 1}
 	all, none := cover([]interval{wanted}, &b)
 	if all {
 		return nil

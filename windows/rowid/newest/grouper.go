@@ -8,6 +8,7 @@ import (
 	"slices"
 	"unsafe"
 
+	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/rowid"
 )
 
@@ -105,7 +106,7 @@ func (g *grouper) idOf(r *Record) (_ id, ok bool) {
 func (g *grouper) findRepeated(records int64, observe func(*Record)) (repeated bloomFilter, passing int64, err error) {
 	words := min(g.memory/8, records)/4 + 1
 	seen, repeated := make(bloomFilter, 3*words), make(bloomFilter, words)
-	err = g.scan(&Need{math.MinInt64, math.MaxInt64, g.bodies}, func(r *Record) {
+	err = g.scan(&Need{Ends: windows.UpTo(windows.Never), Bodies: g.bodies}, func(r *Record) {
 		observe(r)
 		switch id, ok := g.idOf(r); {
 		case !ok:
@@ -122,10 +123,11 @@ func (g *grouper) findRepeated(records int64, observe func(*Record)) (repeated b
 // round settles the identities from an id on, and returns the first id for which it had no room. repeated
 // and observe may be nil.
 func (g *grouper) round(from id, repeated bloomFilter, observe func(*Record)) (id, error) {
-	to, need := id{end: math.MaxInt64}, Need{math.MinInt64, math.MaxInt64, g.bodies}
+	to := id{end: math.MaxInt64}
+	need := Need{Ends: windows.UpTo(windows.Never), Bodies: g.bodies}
 	narrows := !g.bodies && observe == nil
 	if narrows {
-		need.FirstEnd = from.end
+		need.Ends = windows.BetweenMillis(from.end, to.end)
 	}
 	g.entries = g.entries[:0]
 	var full error
@@ -142,9 +144,9 @@ func (g *grouper) round(from id, repeated bloomFilter, observe func(*Record)) (i
 		g.entries = append(g.entries, e)
 		if len(g.entries) == cap(g.entries) {
 			to, full = g.makeRoom(to)
-		}
-		if narrows {
-			need.LastEnd = to.end
+			if narrows {
+				need.Ends = windows.BetweenMillis(from.end, to.end)
+			}
 		}
 	})
 	g.sort()

@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"github.com/gemello/gemello/internal/warning"
+	"github.com/gemello/gemello/windows"
 )
 
 // Scan calls visit with the records, in any order. Each call must give the same records at the same places,
@@ -14,10 +15,9 @@ type Scan func(need *Need, visit func(*Record)) error
 
 // Need says what a [Scan] must give.
 type Need struct {
-	// FirstEnd and LastEnd limit the windows of labeled records, in Unix milliseconds. Both are included, and
-	// LastEnd can fall during the scan.
-	FirstEnd, LastEnd int64
-	Bodies            bool
+	// Ends limits the windows of labeled records, in whole milliseconds. It can shrink during the scan.
+	Ends   windows.Span
+	Bodies bool
 }
 
 // Options configure [Resolve].

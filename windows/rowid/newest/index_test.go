@@ -40,7 +40,7 @@ func resolve(t *testing.T, records []Record, o Options) (kept []int, x *Index, s
 	x, err := Resolve(func(need *Need, visit func(*Record)) error {
 		scans++
 		for _, r := range slices.Backward(records) {
-			if end := r.Label.End.Millis(); !r.Labeled || (end >= need.FirstEnd && end <= need.LastEnd) {
+			if !r.Labeled || need.Ends.Has(r.Label.End) {
 				visit(&r)
 			}
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/rowid"
 )
 
@@ -155,9 +156,9 @@ func (s Summary) Records() int64 { return s.Labeled + s.Unlabeled }
 // IsTable reports whether any record has a header that matters to a reader of tables.
 func (s Summary) IsTable() bool { return s.Labeled > 0 || s.Revisions > 0 || s.Flagged > 0 }
 
-// HasWindows reports whether a labeled record can have a window that ends at first, at last, or between them.
-func (s Summary) HasWindows(first, last int64) bool {
-	return s.Labeled > 0 && s.FirstEnd <= last && s.LastEnd >= first
+// HasWindows reports whether a labeled record can have a window that ends in a span.
+func (s Summary) HasWindows(ends windows.Span) bool {
+	return s.Labeled > 0 && s.FirstEnd <= ends.LastMillis() && s.LastEnd >= ends.FromMillis()
 }
 
 // IsOneRun reports whether the records are the ordinary rows of one run. A run writes each row once.
