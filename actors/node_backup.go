@@ -22,7 +22,8 @@ func (n *Node) Backup(ctx context.Context, w io.Writer, files []backup.File, wit
 		Group:     n.group,
 		Devices:   n.Registry,
 		Twins:     n.twins,
-		Pipelines: n.Runner, Catalog: n.Catalog,
+		Pipelines: n.Runner,
+		Catalog:   n.Catalog,
 
 		Files:   files,
 		WithKey: withKey,

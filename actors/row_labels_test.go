@@ -5,8 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gemello/gemello/actors/settings"
-	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/actors/streams/change"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -83,18 +81,4 @@ func TestVersionsRiseWithEachRun(t *testing.T) {
 	}
 	apply(change.How{FromStart: true}, 12)
 	expect("00:00:20", again, false, true)
-}
-
-func TestARestoreRaisesTheStampsAlthoughTheClockIsBehind(t *testing.T) {
-	const backedUp = `{"version":1,"newest":9000000,"runs":[{"number":7,"queries":[{"version":9000000}]}]}`
-	const want = `{"version":1,"newest":9100000,"runs":[{"queries":[{"version":9100000,"missed":50000000}]}]}`
-	d := pipeline.Default()
-	d.Name, d.Query = "p", "SELECT COUNT(*) AS n FROM devices GROUP BY TumblingWindow(day, 1)"
-	entries, err := streams.RestoredStamps(&d, []byte(backedUp), nil, time.Unix(5, 0))
-	if err != nil || len(entries) != 1 {
-		t.Fatal(entries, err)
-	}
-	if e := entries[0]; settings.OfTheLog(e.Key) || string(e.Value) != want {
-		t.Errorf("the setting %s is %s, want %s", e.Key, e.Value, want)
-	}
 }

@@ -10,7 +10,6 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
-	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/persistence/backupfile"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
@@ -18,7 +17,7 @@ import (
 // notePipeline looks at a setting of the backup. The settings are sorted, so positions precede pipelines.
 func (p *RestorePlan) notePipeline(e *backupfile.Entry) (err error) {
 	if name, ok := strings.CutPrefix(e.Key, settings.PipelineCourse); ok {
-		p.positions[name], err = streams.ParseBackupPosition(e.Value)
+		p.positions[name], err = parsePosition(e.Value)
 		if err != nil {
 			return fmt.Errorf("cannot read the position of pipeline %.200q: %w", name, err)
 		}
@@ -33,7 +32,7 @@ func (p *RestorePlan) notePipeline(e *backupfile.Entry) (err error) {
 		case p.positions[d.Name] != nil:
 			p.positioned = append(p.positioned, d)
 		default: // the backup is from a release without positions
-			p.Warnings = append(p.Warnings, streams.WarningsWithoutPosition(p.verified.Header.Hub, &d)...)
+			p.Warnings = append(p.Warnings, warningsWithoutPosition(p.verified.Header.Hub, &d)...)
 		}
 	}
 	return nil
@@ -69,7 +68,7 @@ func (p *RestorePlan) CheckSources(ctx context.Context, log *eventlog.Log) error
 // restorePipelines adds the courses and stamps of the restored pipelines to the settings.
 func (r *restorer) restorePipelines(ctx context.Context) error {
 	plan := r.Plan
-	streams.MarkReaders(plan.positioned, plan.positions, r.Now)
+	markReaders(plan.positioned, plan.positions, r.Now)
 
 	for _, name := range slices.Sorted(maps.Keys(plan.positions)) {
 		entries, warnings, err := plan.positions[name].Restore(ctx, r.Log, name, r.Now)
@@ -92,7 +91,7 @@ func (r *restorer) restoreStamps() error {
 			continue // the node reports the damaged definition
 		}
 
-		entries, err := streams.RestoredStamps(&d, values[settings.PipelineStamps+name], r.Plan.positions[name], r.Now)
+		entries, err := restoredStamps(&d, values[settings.PipelineStamps+name], r.Plan.positions[name], r.Now)
 		if err != nil {
 			return err
 		}

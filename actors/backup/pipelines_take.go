@@ -22,7 +22,7 @@ func (t *taker) gatherPositions(ctx context.Context) error {
 		}
 	}
 
-	positions, warnings, err := t.Pipelines.BackupPositions(ctx, defs)
+	positions, warnings, err := t.surveyPositions(ctx, defs)
 	if err != nil {
 		return err
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
-	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/persistence/backupfile"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
@@ -43,7 +42,7 @@ type RestorePlan struct {
 	Warnings []string
 
 	pipelines   []string // their names
-	positions   map[string]*streams.BackupPosition
+	positions   map[string]*position
 	positioned  []pipelines.Definition // of the pipelines that have a position
 	verified    *backupfile.Reader
 	actors      *actorPlan
@@ -64,7 +63,7 @@ func PlanRestore(ctx context.Context, o RestorePlanOptions) (*RestorePlan, error
 	p := &RestorePlan{
 		Partitions: o.Partitions,
 		Work:       devices.RestoredWork{Hold: o.Hold, Now: o.Now},
-		positions:  map[string]*streams.BackupPosition{},
+		positions:  map[string]*position{},
 		verified:   o.Verified,
 		actors:     newActorPlan(h, o.Partitions),
 		owned:      o.OwnedTopics,

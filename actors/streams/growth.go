@@ -101,7 +101,7 @@ func (rn *Runner) keepSinglePlans(runs settings.Runs, list []catalog.Prepared) {
 			continue
 		}
 		if !slices.ContainsFunc(p.Topics, func(q catalog.QueryTopics) bool {
-			return q.United || q.TwoStages && p.Widths[slices.Index(p.Sources, q.Source)] != 1 && !dutyOf(course, d.Run, q.Source, 0).Single
+			return q.United || q.TwoStages && p.Widths[slices.Index(p.Sources, q.Source)] != 1 && !DutyOf(course, d.Run, q.Source, 0).Single
 		}) {
 			p.Sources, p.Widths = slices.Delete(p.Sources, at, at+1), slices.Delete(p.Widths, at, at+1)
 		}

@@ -93,7 +93,7 @@ func (c *pipelinesCore) direct(plan *sourcePlan) {
 	for i := range plan.pipelines {
 		d := &plan.pipelines[i]
 		if course := plan.courses[d.Name]; course != nil {
-			duty := dutyOf(course, d.Run, c.source.topic, c.partition)
+			duty := DutyOf(course, d.Run, c.source.topic, c.partition)
 			duty.Watermarks = course.InheritedWatermarks(c.source.topic, c.topicID, c.partition)
 			duties[pipelines.RunOf(d)] = &duty
 		}
@@ -102,8 +102,8 @@ func (c *pipelinesCore) direct(plan *sourcePlan) {
 	c.directed = plan
 }
 
-// dutyOf returns what a course asks of one of its runs on one partition.
-func dutyOf(course *settings.Course, number uint64, topic string, p int32) pipelines.Duty {
+// DutyOf returns what a course asks of one of its runs on one partition.
+func DutyOf(course *settings.Course, number uint64, topic string, p int32) pipelines.Duty {
 	duty := pipelines.FullDuty()
 	duty.Resumes = course.Resumes
 	run := &course.Current

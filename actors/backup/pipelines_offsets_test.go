@@ -1,10 +1,9 @@
-package streams
+package backup
 
 import (
 	"strings"
 	"testing"
 
-	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/eventlog/signin"
 	"github.com/gemello/gemello/persistence/logserver"
@@ -24,9 +23,9 @@ func TestABackupWarnsOfASourceThatItMayNotDescribe(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer log.Close()
-	survey := positionSurvey{rn: &Runner{Env: catalog.Env{Log: log}}}
+	survey := positionSurvey{taker: &taker{Options: Options{Log: log}}}
 	for topic, warns := range map[string]bool{"closed": true, "open-but-missing": false} {
-		var at BackupPosition
+		var at position
 		err := survey.place(t.Context(), &runAt{}, topic, &at)
 		said := strings.Join(at.warnings("p", true), "\n")
 		if err != nil || strings.Contains(said, "may repeat its rows") != warns {

@@ -1,4 +1,4 @@
-package streams
+package backup
 
 import (
 	"context"
@@ -18,7 +18,7 @@ import (
 const deletedInput = "whatever depends on the records that retention has deleted from topic %s"
 
 // describeQuery returns the sources of a query, and the state that only those sources could rebuild.
-func (s *positionSurvey) describeQuery(ctx context.Context, r *runAt, query int) (described BackupQuery) {
+func (s *positionSurvey) describeQuery(ctx context.Context, r *runAt, query int) (described queryState) {
 	queries, _ := s.plan(r, query)
 	q := queries[query]
 	for _, leaf := range sql.Leaves(q.Parts()) {
@@ -33,7 +33,7 @@ func (s *positionSurvey) describeQuery(ctx context.Context, r *runAt, query int)
 				open = open || at.OpenWindows > 0
 				fed = fed || at.position > at.From
 				behind = behind || at.Lane.Behind
-				if !s.rn.catalog.IsShuffle(topic) {
+				if !s.Catalog.IsShuffle(topic) {
 					newest = max(newest, windows.Tick(at.MaxTs), windows.Tick(at.Watermark))
 				}
 			}
@@ -72,8 +72,7 @@ func (s *positionSurvey) rowsWait(ctx context.Context, r *runAt) bool {
 	defer cancel()
 	for topic, partitions := range r.entries {
 		waits, err := fanout.Collect(ctx, int32(len(partitions)), func(ctx context.Context, p int32) (bool, error) {
-			reply, err := askOwner[*actorBacklogReply](ctx, s.rn, p, &actorBacklog{Source: topic, Partition: p, Pipeline: r.def.Name, Newest: windows.Unset})
-			return err == nil && !reply.Done, err
+			return s.Pipelines.RowsWaitForActors(ctx, r.def.Name, topic, p)
 		})
 		if err != nil || slices.Contains(waits, true) {
 			return true
@@ -88,7 +87,7 @@ func keepsActorRows(q *sql.Query) bool {
 }
 
 // noteLosses adds what a restore loses even if all of the user's topics remain.
-func (s *positionSurvey) noteLosses(r *runAt, at *BackupPosition) {
+func (s *positionSurvey) noteLosses(r *runAt, at *position) {
 	at.Course.Current.Partial = maps.Clone(r.course.Current.Partial)
 	for i, q := range r.topics.Plan {
 		at.keepMarks(r, i, s.idsOf(r, i))
@@ -108,33 +107,33 @@ func (s *positionSurvey) noteLosses(r *runAt, at *BackupPosition) {
 	at.notePreviousRuns(r)
 }
 
-func (at *BackupPosition) lose(format string, args ...any) {
+func (at *position) lose(format string, args ...any) {
 	if text := fmt.Sprintf(format, args...); !slices.Contains(at.Lost, text) {
 		at.Lost = append(at.Lost, text)
 	}
 }
 
-func (at *BackupPosition) loseState(q *BackupQuery) {
+func (at *position) loseState(q *queryState) {
 	for _, text := range q.State {
 		at.lose("%s", text)
 	}
 }
 
 // markPartial makes the restored pipeline mark the rows that depend on the state of a query.
-func (at *BackupPosition) markPartial(query int) {
+func (at *position) markPartial(query int) {
 	if open := at.Queries[query].Open; open != nil {
 		at.markRows(query, *open)
 	}
 }
 
 // keepsState reports whether a query over a topic had state.
-func (at *BackupPosition) keepsState(topic string) bool {
-	return slices.ContainsFunc(at.Queries, func(q BackupQuery) bool { return len(q.State) > 0 && slices.Contains(q.Sources, topic) })
+func (at *position) keepsState(topic string) bool {
+	return slices.ContainsFunc(at.Queries, func(q queryState) bool { return len(q.State) > 0 && slices.Contains(q.Sources, topic) })
 }
 
 // warnings returns what a backup says about one pipeline. remote says that the log can outlast the hub.
-func (at *BackupPosition) warnings(name string, remote bool) (list []string) {
-	elsewhere := BackupPosition{Lost: slices.Clone(at.Lost)}
+func (at *position) warnings(name string, remote bool) (list []string) {
+	elsewhere := position{Lost: slices.Clone(at.Lost)}
 	for i := range at.Queries {
 		elsewhere.loseState(&at.Queries[i])
 	}

@@ -1,4 +1,4 @@
-package streams
+package backup
 
 import (
 	"context"
@@ -25,7 +25,7 @@ const positionVersion = 1
 const undoneTwins = "the restore has undone any changes of twins since the backup, so repairs count a device that has moved since then in its old group, " +
 	"and a sink's table can have the device in both groups; repeat those changes, and correct the rows of those devices in your database"
 
-// BackupPosition is what a backup has of a pipeline's progress. The restored pipeline takes over from the
+// position is what a backup has of a pipeline's progress. The restored pipeline takes over from the
 // earlier hub much as an edited query takes over from the old one (see package handover).
 //
 // # Steps
@@ -43,30 +43,30 @@ const undoneTwins = "the restore has undone any changes of twins since the backu
 //   - A row that the restored run leaves out was committed before the backup ended, or a warning names it.
 //
 // Why not copy the checkpoints: they refer to the journal and to shuffle topics, which no restore keeps.
-type BackupPosition struct {
+type position struct {
 	Version  int               `json:"version"`
 	Course   settings.Course   `json:"course"`
 	TopicIDs map[string]string `json:"topicIds,omitempty"` // of the topics in which the course has starts
-	Queries  []BackupQuery     `json:"queries,omitempty"`
+	Queries  []queryState      `json:"queries,omitempty"`
 	Lookback windows.Tick      `json:"lookback,omitempty"` // for how long a loss can affect rows
 	Lost     []string          `json:"lost,omitempty"`     // in every restore
 	Inexact  bool              `json:"inexact,omitempty"`  // a partition had no complete checkpoint of the run
 	Twins    bool              `json:"twins,omitempty"`    // the rows of windows depend on twins
 
-	holes []settings.Hole // that MarkReaders has found
+	holes []settings.Hole // that markReaders has found
 }
 
-// BackupQuery describes one query of a pipeline in a backup.
-type BackupQuery struct {
+// queryState describes one query of a pipeline in a backup.
+type queryState struct {
 	Sources []string `json:"sources"`
 	State   []string `json:"state,omitempty"` // what a restore loses if one of the sources is gone
 	// Open is the rows that depend on that state.
 	Open *windows.Span `json:"open,omitempty"`
 }
 
-// ParseBackupPosition parses the JSON of a position.
-func ParseBackupPosition(value []byte) (*BackupPosition, error) {
-	at := &BackupPosition{}
+// parsePosition parses the JSON of a position.
+func parsePosition(value []byte) (*position, error) {
+	at := &position{}
 	switch err := json.Unmarshal(value, at); {
 	case err != nil:
 		return nil, err
@@ -80,7 +80,7 @@ func ParseBackupPosition(value []byte) (*BackupPosition, error) {
 
 // Restore makes step 4. It returns the settings of the restored pipeline, and warnings about what the
 // backup could not foresee.
-func (at *BackupPosition) Restore(ctx context.Context, log *eventlog.Log, name string, now time.Time) (entries []settings.Entry, warnings []string, err error) {
+func (at *position) Restore(ctx context.Context, log *eventlog.Log, name string, now time.Time) (entries []settings.Entry, warnings []string, err error) {
 	course, run, foreseen := &at.Course, &at.Course.Current, len(at.Lost)
 	for _, topic := range slices.Sorted(maps.Keys(run.Starts)) {
 		same, filled, err := at.findTopic(ctx, log, topic)
@@ -136,7 +136,7 @@ func (at *BackupPosition) Restore(ctx context.Context, log *eventlog.Log, name s
 
 // findTopic reports whether a source is still the same topic, and whether it has records. It moves the
 // starts past the records that retention has deleted.
-func (at *BackupPosition) findTopic(ctx context.Context, log *eventlog.Log, topic string) (same, filled bool, err error) {
+func (at *position) findTopic(ctx context.Context, log *eventlog.Log, topic string) (same, filled bool, err error) {
 	info, err := log.Topic(ctx, topic)
 	if errors.Is(err, eventlog.ErrNoTopic) {
 		return false, false, nil
@@ -169,9 +169,9 @@ func (at *BackupPosition) findTopic(ctx context.Context, log *eventlog.Log, topi
 	return same, filled, nil
 }
 
-// WarningsWithoutPosition returns what a restore loses or repeats of a pipeline in the backup of a
+// warningsWithoutPosition returns what a restore loses or repeats of a pipeline in the backup of a
 // release that stored no positions.
-func WarningsWithoutPosition(hub string, d *pipelines.Definition) (warnings []string) {
+func warningsWithoutPosition(hub string, d *pipelines.Definition) (warnings []string) {
 	add := func(format string, args ...any) {
 		if text := fmt.Sprintf(format, args...); !slices.Contains(warnings, text) {
 			warnings = append(warnings, text)
@@ -195,9 +195,9 @@ func WarningsWithoutPosition(hub string, d *pipelines.Definition) (warnings []st
 	return warnings
 }
 
-// RestoredStamps returns the stamps of a restored pipeline, given their value in the backup. That value and
+// restoredStamps returns the stamps of a restored pipeline, given their value in the backup. That value and
 // the pipeline's restored position may be nil.
-func RestoredStamps(d *pipelines.Definition, value []byte, at *BackupPosition, now time.Time) ([]settings.Entry, error) {
+func restoredStamps(d *pipelines.Definition, value []byte, at *position, now time.Time) ([]settings.Entry, error) {
 	queries, _ := pipelines.Compile(d, true) // a pipeline that does not compile writes nothing
 	if !reach.HasLabels(queries) {
 		return nil, nil

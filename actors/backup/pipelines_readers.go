@@ -1,4 +1,4 @@
-package streams
+package backup
 
 import (
 	"slices"
@@ -15,7 +15,7 @@ import (
 //
 // An edit without its input can wait for months. The restored pipeline would write nothing in that time, so
 // the changed query takes over where the previous query stands, and marks the rows of its open windows.
-func (at *BackupPosition) notePreviousRuns(r *runAt) {
+func (at *position) notePreviousRuns(r *runAt) {
 	edit, restored := &r.course.Current, &at.Course.Current
 	if len(r.course.Previous) == 0 {
 		return
@@ -44,7 +44,7 @@ func (at *BackupPosition) notePreviousRuns(r *runAt) {
 
 // keepMarks passes on the marks of a query that has lost state. Its rewind points have moved past the lost
 // records, so the restored pipeline could not notice that loss.
-func (at *BackupPosition) keepMarks(r *runAt, query int, ids []string) {
+func (at *position) keepMarks(r *runAt, query int, ids []string) {
 	for _, partitions := range r.entries {
 		for _, entry := range slices.Concat(partitions...) {
 			if entry.Loss.At != 0 && slices.Contains(ids, entry.ID) {
@@ -55,7 +55,7 @@ func (at *BackupPosition) keepMarks(r *runAt, query int, ids []string) {
 }
 
 // markRows adds to the rows of a query that the restored pipeline marks.
-func (at *BackupPosition) markRows(query int, span windows.Span) {
+func (at *position) markRows(query int, span windows.Span) {
 	run := &at.Course.Current
 	if run.Partial == nil {
 		run.Partial = map[int]windows.Span{}
@@ -66,9 +66,9 @@ func (at *BackupPosition) markRows(query int, span windows.Span) {
 	run.Partial[query] = span
 }
 
-// MarkReaders passes the losses of restored pipelines down their chains. A lost window may get no row at
+// markReaders passes the losses of restored pipelines down their chains. A lost window may get no row at
 // all, so its readers cannot rely on a marked row. Each definition must have a position.
-func MarkReaders(defs []pipelines.Definition, positions map[string]*BackupPosition, now time.Time) {
+func markReaders(defs []pipelines.Definition, positions map[string]*position, now time.Time) {
 	type lostRows struct {
 		writer, topic string
 		rows          windows.Span

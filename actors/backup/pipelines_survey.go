@@ -1,4 +1,4 @@
-package streams
+package backup
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/actors/streams/reach"
 	"github.com/gemello/gemello/internal/fanout"
@@ -27,11 +28,11 @@ const (
 	positionsPoll    = 50 * time.Millisecond
 )
 
-// positionSurvey makes the positions of one backup, as [BackupPosition] describes.
+// positionSurvey makes the positions of one backup, as [position] describes.
 type positionSurvey struct {
-	rn       *Runner
+	*taker
 	patience context.Context // ends the waits, but not the requests
-	cores    map[*source][]CommittedCore
+	cores    map[streams.RunningSource][]streams.CommittedCore
 	ranges   catalog.LogRanges // from before the first checkpoint of each topic was read
 	behind   map[string]bool   // the topics whose cores have not committed those ranges
 }
@@ -55,16 +56,16 @@ type runAt struct {
 	previousReached windows.Tick
 }
 
-// BackupPositions returns the position of each pipeline by name, and warnings about what a restore
+// surveyPositions returns the position of each pipeline by name, and warnings about what a restore
 // would lose or repeat. It must come before the backup takes the state of actors, which skip the rows
 // that they get twice.
-func (rn *Runner) BackupPositions(ctx context.Context, defs []pipelines.Definition) (positions map[string]*BackupPosition, warnings []string, err error) {
+func (t *taker) surveyPositions(ctx context.Context, defs []pipelines.Definition) (positions map[string]*position, warnings []string, err error) {
 	patience, cancel := context.WithTimeout(ctx, positionsTimeout)
 	defer cancel()
-	for version := rn.Settings.Version(); !rn.HasReconciled(version) && pause.For(patience, positionsPoll); {
+	for version := t.Settings.Version(); !t.Pipelines.HasReconciled(version) && pause.For(patience, positionsPoll); {
 	}
-	s := &positionSurvey{rn: rn, patience: patience, cores: map[*source][]CommittedCore{}, ranges: catalog.LogRanges{}, behind: map[string]bool{}}
-	positions = map[string]*BackupPosition{}
+	s := &positionSurvey{taker: t, patience: patience, cores: map[streams.RunningSource][]streams.CommittedCore{}, ranges: catalog.LogRanges{}, behind: map[string]bool{}}
+	positions = map[string]*position{}
 	var continuing []string
 	for _, d := range defs {
 		at, err := s.position(ctx, d)
@@ -72,20 +73,20 @@ func (rn *Runner) BackupPositions(ctx context.Context, defs []pipelines.Definiti
 			return nil, nil, fmt.Errorf("cannot back up the position of pipeline %s: %w", d.Name, err)
 		}
 		positions[d.Name] = at
-		warnings = append(warnings, at.warnings(d.Name, rn.Log.Remote())...)
+		warnings = append(warnings, at.warnings(d.Name, t.Log.Remote())...)
 		if len(at.TopicIDs) > 0 {
 			continuing = append(continuing, d.Name)
 		}
 	}
-	return positions, append(warnings, repeatWarning(continuing, rn.Log.Remote())...), nil
+	return positions, append(warnings, repeatWarning(continuing, t.Log.Remote())...), nil
 }
 
-func (s *positionSurvey) position(ctx context.Context, d pipelines.Definition) (*BackupPosition, error) {
+func (s *positionSurvey) position(ctx context.Context, d pipelines.Definition) (*position, error) {
 	r, err := s.awaitRun(ctx, d, func(r *runAt) bool { return !r.unsettled && !r.unread })
 	if err != nil {
 		return nil, err
 	}
-	at := &BackupPosition{
+	at := &position{
 		Version: positionVersion, TopicIDs: map[string]string{}, Lookback: reach.LongestLookback(r.topics.Plan),
 		Twins: reach.HasLabels(r.topics.Plan) && catalog.TwinUseOf(r.topics.Plan).Columns,
 		Course: settings.Course{
@@ -114,7 +115,7 @@ func (s *positionSurvey) position(ctx context.Context, d pipelines.Definition) (
 }
 
 // outlastsHub reports whether a topic can still exist after a restore.
-func (s *positionSurvey) outlastsHub(topic string) bool { return !eventlog.OwnTopic(s.rn.Hub, topic) }
+func (s *positionSurvey) outlastsHub(topic string) bool { return !eventlog.OwnTopic(s.Hub, topic) }
 
 // awaitRun reads the checkpoints of a pipeline until they are ready, or until the backup cannot wait any longer.
 func (s *positionSurvey) awaitRun(ctx context.Context, d pipelines.Definition, ready func(*runAt) bool) (*runAt, error) {
@@ -128,26 +129,26 @@ func (s *positionSurvey) awaitRun(ctx context.Context, d pipelines.Definition, r
 }
 
 func (s *positionSurvey) readRun(ctx context.Context, d pipelines.Definition) (*runAt, error) {
-	r := &runAt{course: s.rn.Settings.Course(d.Name), entries: map[string][][]queryAt{}, previousReached: windows.Unset}
+	r := &runAt{course: s.Settings.Course(d.Name), entries: map[string][][]queryAt{}, previousReached: windows.Unset}
 	r.def = r.course.Current.Of(d)
-	r.topics, _ = s.rn.catalog.Compile(&r.def) // a pipeline that does not compile has no queries and no sources
+	r.topics, _ = s.Catalog.Compile(&r.def) // a pipeline that does not compile has no queries and no sources
 	// These runs divide their rows from those of the previous run in ways that a position cannot express.
 	run := &r.course.Current
 	r.unsettled = (run.Inherits || run.Retimed) && !run.Begun
-	sources, _ := s.rn.SourcesOf(&r.def)
-	r.unsettled = r.unsettled || (sources.starting && !s.rn.IsWaiting(d.Name))
+	sources, starting := s.Pipelines.RunningSources(&r.def)
+	r.unsettled = r.unsettled || starting
 	ids := slices.Concat(slices.Concat(pipelines.QueryIDs(&r.def, r.topics.Plan), pipelines.QueryIDs(&r.def, r.topics.MergingPlan))...)
-	for _, source := range sources.running {
+	for _, source := range sources {
 		cores, err := s.coresOf(ctx, source)
 		if err != nil {
 			return nil, err
 		}
-		r.unread = r.unread || s.behind[source.topic]
-		for _, core := range cores[:min(len(cores), int(source.partitionsOf(d.Name)))] {
+		r.unread = r.unread || s.behind[source.Topic()]
+		for _, core := range cores[:min(len(cores), int(source.PartitionsOf(d.Name)))] {
 			var list []queryAt
 			for _, entry := range core.Entries(d.Name) {
 				if !slices.Contains(ids, entry.ID) {
-					if !s.rn.catalog.IsShuffle(source.topic) {
+					if !s.Catalog.IsShuffle(source.Topic()) {
 						r.previousReached = max(r.previousReached, windows.Tick(entry.MaxTs), windows.Tick(entry.Watermark))
 					}
 					continue
@@ -159,7 +160,7 @@ func (s *positionSurvey) readRun(ctx context.Context, d pipelines.Definition) (*
 				list = append(list, at)
 				r.unsettled = r.unsettled || entry.Written.Outputs > 0
 			}
-			r.entries[source.topic] = append(r.entries[source.topic], list)
+			r.entries[source.Topic()] = append(r.entries[source.Topic()], list)
 			r.unsettled = r.unsettled || list == nil
 		}
 	}
@@ -167,27 +168,27 @@ func (s *positionSurvey) readRun(ctx context.Context, d pipelines.Definition) (*
 }
 
 // coresOf reads checkpoints from the log, because those that this node has followed may lack the last commit.
-func (s *positionSurvey) coresOf(ctx context.Context, source *source) ([]CommittedCore, error) {
+func (s *positionSurvey) coresOf(ctx context.Context, source streams.RunningSource) ([]streams.CommittedCore, error) {
 	if cores, ok := s.cores[source]; ok {
 		return cores, nil
 	}
-	ends, err := s.ranges.Of(ctx, s.rn.Log, source.topic)
+	ends, err := s.ranges.Of(ctx, s.Log, source.Topic())
 	if err != nil && !errors.Is(err, eventlog.ErrNoTopic) && !eventlog.Denied(err) {
 		return nil, err
 	}
-	hosts := source.hosts()
+	hosts := source.Hosts()
 	unread := make([]bool, len(hosts))
-	s.cores[source], err = fanout.Collect(ctx, int32(len(hosts)), func(ctx context.Context, p int32) (CommittedCore, error) {
-		core := CommittedCore{Checkpoint: &recovery.Checkpoint{}}
-		rec, found, err := s.rn.Log.LastByKey(ctx, s.rn.Topics.Checkpoints, hosts[p].Book(), []byte(hosts[p].Name))
+	s.cores[source], err = fanout.Collect(ctx, int32(len(hosts)), func(ctx context.Context, p int32) (streams.CommittedCore, error) {
+		core := streams.CommittedCore{Checkpoint: &recovery.Checkpoint{}}
+		rec, found, err := s.Log.LastByKey(ctx, s.topics.Checkpoints, hosts[p].Book(), []byte(hosts[p].Name))
 		if found {
 			core.Checkpoint, err = recovery.DecodeCheckpoint(rec.Value)
 		}
 		if err != nil {
 			return core, err
 		}
-		first, err := s.rn.Log.FirstMatch(ctx, source.topic, p, core.Offset, ends[p].Stable, func(r *eventlog.Record) bool {
-			return source.topic != s.rn.Topics.DeviceLog || catalog.IsTelemetry(r)
+		first, err := s.Log.FirstMatch(ctx, source.Topic(), p, core.Offset, ends[p].Stable, func(r *eventlog.Record) bool {
+			return source.Topic() != s.topics.DeviceLog || catalog.IsTelemetry(r)
 		})
 		if eventlog.Denied(err) || eventlog.Unreadable(err) { // one stuck pipeline must not prevent all backups
 			unread[p] = true
@@ -196,7 +197,7 @@ func (s *positionSurvey) coresOf(ctx context.Context, source *source) ([]Committ
 		unread[p] = first != nil
 		return core, err
 	})
-	s.behind[source.topic] = slices.Contains(unread, true)
+	s.behind[source.Topic()] = slices.Contains(unread, true)
 	return s.cores[source], err
 }
 
@@ -215,7 +216,7 @@ func (s *positionSurvey) plan(r *runAt, query int) (queries []*sql.Query, topic 
 
 func (s *positionSurvey) topicOf(leaf *sql.Query) string {
 	if leaf.FromDevices {
-		return s.rn.Topics.DeviceLog
+		return s.topics.DeviceLog
 	}
 	return leaf.Source
 }
@@ -240,7 +241,7 @@ func (s *positionSurvey) written(r *runAt, query int) (topic string, times []win
 			written = reach.LastRowTime([]*sql.Query{q}, written)
 		}
 		// The run may still be catching up after an earlier restore.
-		if earlier := restoredDuty(&r.course.Current, topic, int32(p)).Written; query < len(earlier) {
+		if earlier := streams.DutyOf(&r.course, r.def.Run, topic, int32(p)).Restored.Written; query < len(earlier) {
 			written = max(written, earlier[query])
 		}
 		times = append(times, written)
@@ -248,14 +249,14 @@ func (s *positionSurvey) written(r *runAt, query int) (topic string, times []win
 	return topic, times
 }
 
-// cut makes step 2 of [BackupPosition], and returns the time after which the restored query writes its rows
+// cut makes step 2 of [position], and returns the time after which the restored query writes its rows
 // on a partition without a start.
-func (s *positionSurvey) cut(ctx context.Context, r *runAt, query int, at *BackupPosition) (windows.Tick, error) {
+func (s *positionSurvey) cut(ctx context.Context, r *runAt, query int, at *position) (windows.Tick, error) {
 	topic, times := s.written(r, query)
 	switch q := r.topics.Plan[query]; {
 	case len(times) == 0 || !slices.ContainsFunc(at.Queries[query].Sources, s.outlastsHub):
 		return windows.Unset, nil
-	case !s.rn.catalog.IsShuffle(topic):
+	case !s.Catalog.IsShuffle(topic):
 		return slices.Max(times), nil
 	case q.HasActor() && !keepsActorRows(q): // the state of each key says which rows the actor has had
 		return slices.Min(times), nil
@@ -273,9 +274,9 @@ func (s *positionSurvey) cut(ctx context.Context, r *runAt, query int, at *Backu
 	return newest, err
 }
 
-// place makes step 3 of [BackupPosition] for one source.
-func (s *positionSurvey) place(ctx context.Context, r *runAt, topic string, at *BackupPosition) error {
-	info, err := s.rn.Log.Topic(ctx, topic)
+// place makes step 3 of [position] for one source.
+func (s *positionSurvey) place(ctx context.Context, r *runAt, topic string, at *position) error {
+	info, err := s.Log.Topic(ctx, topic)
 	if errors.Is(err, eventlog.ErrNoTopic) || eventlog.Denied(err) {
 		at.Inexact = at.Inexact || eventlog.Denied(err) // a hidden topic can still have its records
 		return nil
@@ -284,20 +285,20 @@ func (s *positionSurvey) place(ctx context.Context, r *runAt, topic string, at *
 		at.Inexact = true
 		return err
 	}
-	there, err := s.ranges.Of(ctx, s.rn.Log, topic)
+	there, err := s.ranges.Of(ctx, s.Log, topic)
 	if err != nil {
 		return err
 	}
 	starts, needed := s.writtenStarts(r, topic, at)
 	var offsets []int64
 	if needed != windows.MaxTick {
-		if offsets, err = s.rn.catalog.OffsetsFor(ctx, &r.def, r.topics.Plan, topic, needed, there); err != nil {
+		if offsets, err = s.Catalog.OffsetsFor(ctx, &r.def, r.topics.Plan, topic, needed, there); err != nil {
 			return err
 		}
 	}
 	for p, list := range r.entries[topic] {
 		start, oldest := &starts[p], there[int32(p)].Start
-		duty := dutyOf(&r.course, r.def.Run, topic, int32(p))
+		duty := streams.DutyOf(&r.course, r.def.Run, topic, int32(p))
 		origin := max(duty.Start, 0)
 		if len(list) > 0 {
 			origin = list[0].From
@@ -337,7 +338,7 @@ func (s *positionSurvey) place(ctx context.Context, r *runAt, topic string, at *
 
 // writtenStarts returns starts without offsets, and the time after which records of the topic can affect
 // the rows that are not written yet. That time is MaxTick if no record has to be read again.
-func (s *positionSurvey) writtenStarts(r *runAt, topic string, at *BackupPosition) (starts []settings.RunStart, needed windows.Tick) {
+func (s *positionSurvey) writtenStarts(r *runAt, topic string, at *position) (starts []settings.RunStart, needed windows.Tick) {
 	starts, needed = make([]settings.RunStart, len(r.entries[topic])), windows.MaxTick
 	for i, q := range r.topics.Plan {
 		writer, times := s.written(r, i)
