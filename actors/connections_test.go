@@ -120,7 +120,7 @@ func TestAnActorLetsGoOfASessionWhoseGatewayHeardNothing(t *testing.T) {
 		o.Registerer = r
 		o.Cluster = func(n actors.ClusterNeeds) (actors.Cluster, error) {
 			c, err := cluster.Start(cluster.Options{
-				Partitions: n.Partitions, DeviceProps: n.DeviceProps,
+				Partitions: n.Partitions, DeviceProps: deviceactor.Props(n.Devices),
 				Now: n.Now, Logger: n.Logger, Registerer: n.Registerer, IdleTimeout: 20 * time.Millisecond,
 			})
 			return lossyCluster{c}, err

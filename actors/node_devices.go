@@ -1,8 +1,6 @@
 package actors
 
 import (
-	"github.com/asynkron/protoactor-go/actor"
-
 	"github.com/gemello/gemello/actors/deviceactor"
 	"github.com/gemello/gemello/device"
 )
@@ -10,13 +8,13 @@ import (
 // startDeviceActors creates the device actors' system, and the cluster that keeps the actors.
 func (n *Node) startDeviceActors() (err error) {
 	n.cluster, err = n.options.Cluster(ClusterNeeds{
-		Members:     n.members(),
-		Partitions:  func(entity string) int32 { return n.PartitionOf(device.ParseRef(entity).Device) },
-		DeviceProps: func(entity string) *actor.Props { return n.devices.Props(entity) },
-		MaxActors:   n.options.MaxActors,
-		Now:         n.now,
-		Logger:      n.logger,
-		Registerer:  n.options.Registerer,
+		Members:    n.members(),
+		Partitions: func(entity string) int32 { return n.PartitionOf(device.ParseRef(entity).Device) },
+		Devices:    func() *deviceactor.System { return n.devices },
+		MaxActors:  n.options.MaxActors,
+		Now:        n.now,
+		Logger:     n.logger,
+		Registerer: n.options.Registerer,
 	})
 	if err != nil {
 		return err

@@ -7,10 +7,10 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/asynkron/protoactor-go/actor"
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/gemello/gemello/actors/backup"
+	"github.com/gemello/gemello/actors/deviceactor"
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/queries"
@@ -37,13 +37,13 @@ type Cluster interface {
 
 // ClusterNeeds are what a node gives to the place of its device actors.
 type ClusterNeeds struct {
-	Members     func() int                  // of the hub; nil: this process alone
-	Partitions  func(deviceID string) int32 // negative: not a device id
-	DeviceProps func(deviceID string) *actor.Props
-	MaxActors   int // see Options.MaxActors
-	Now         func() time.Time
-	Logger      *slog.Logger
-	Registerer  prometheus.Registerer
+	Members    func() int                  // of the hub; nil: this process alone
+	Partitions func(deviceID string) int32 // negative: not a device id
+	Devices    func() *deviceactor.System  // for [deviceactor.Props]
+	MaxActors  int                         // see Options.MaxActors
+	Now        func() time.Time
+	Logger     *slog.Logger
+	Registerer prometheus.Registerer
 }
 
 // Options configure a Node. Log, Cluster, Hub and Data are required.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/deviceactor"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/cluster"
 	"github.com/gemello/gemello/device"
@@ -213,7 +214,7 @@ func awaitCommitted(ctx context.Context, node *actors.Node, topic string, ends m
 // joinCluster makes this node the only member of its cluster.
 func joinCluster(n actors.ClusterNeeds) (actors.Cluster, error) {
 	return cluster.Start(cluster.Options{
-		Partitions: n.Partitions, DeviceProps: n.DeviceProps,
+		Partitions: n.Partitions, DeviceProps: deviceactor.Props(n.Devices),
 		Now: n.Now, Logger: n.Logger, Registerer: n.Registerer,
 	})
 }

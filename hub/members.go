@@ -4,17 +4,19 @@ import (
 	"slices"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/deviceactor"
 	"github.com/gemello/gemello/cluster"
 	"github.com/gemello/gemello/cluster/peers"
 	"github.com/gemello/gemello/hub/config"
-	"github.com/prometheus/client_golang/prometheus"
 )
 
 // startActors makes the place of the device actors of this process.
 func startActors(n actors.ClusterNeeds) (actors.Cluster, error) {
 	return cluster.Start(cluster.Options{
-		Members: n.Members, Partitions: n.Partitions, DeviceProps: n.DeviceProps, MaxActivations: n.MaxActors,
+		Members: n.Members, Partitions: n.Partitions, DeviceProps: deviceactor.Props(n.Devices), MaxActivations: n.MaxActors,
 		Now: n.Now, Logger: n.Logger, Registerer: n.Registerer,
 	})
 }

@@ -30,10 +30,14 @@ type deviceActor struct {
 	session  sessionState // what outlives a connection; without a generation, the core's copy counts
 }
 
-// Props returns how to start the actor of a device or module.
-func (sys *System) Props(id string) *actor.Props {
-	return actor.PropsFromProducer(func() actor.Actor { return &deviceActor{system: sys, ref: device.ParseRef(id)} },
-		actor.WithMailbox(BoundedMailbox(MailboxOptions{Items: mailboxItems})))
+// Props returns how to start the actor of a device or module. The system is created after the cluster that
+// needs these props, so each start asks for the system.
+func Props(system func() *System) func(id string) *actor.Props {
+	return func(id string) *actor.Props {
+		sys := system()
+		return actor.PropsFromProducer(func() actor.Actor { return &deviceActor{system: sys, ref: device.ParseRef(id)} },
+			actor.WithMailbox(BoundedMailbox(MailboxOptions{Items: mailboxItems})))
+	}
 }
 
 // Idle says that the actor may be passivated.

@@ -45,7 +45,7 @@ func (c *pipelinesCore) publishReport() *report {
 	c.weeks.advance(c.TakeRemarks(), now)
 	r.Remarks, r.Weeks = c.Remarks(now), c.weeks.sums()
 	r.Foreign, r.Awaits = c.hasForeignWriter(), c.schemas.problem()
-	c.source.recentReports.Store(c.partition, r)
+	c.source.recentReports.store(c.partition, r)
 	return r
 }
 
@@ -66,8 +66,9 @@ func (rn *Runner) reportOn(ctx context.Context, m *getReport) *report {
 	})
 	if s != nil {
 		busy := state.Failed != "" && ctx.Err() == nil && wait.Err() != nil
-		if recent, ok := s.recentReports.Load(m.Partition); ok && busy {
-			r, state.Failed = *recent.(*report), ""
+		if recent := s.recentReports.load(m.Partition); recent != nil && busy {
+			r = *recent
+			state.Failed = ""
 		}
 		r.Refused = s.refusals(m.Partition)
 	}

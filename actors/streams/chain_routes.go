@@ -16,7 +16,7 @@ import (
 func ModuleOutputPrefix(hub string) string { return eventlog.HubTopic(hub, "edge-output.") }
 
 // NotePublished says that the rows of a module's output topic before a position are in the device log.
-func (rn *Runner) NotePublished(topic string, position int64) { rn.published.Store(topic, position) }
+func (rn *Runner) NotePublished(topic string, position int64) { rn.published.store(topic, position) }
 
 // addRoutes notes the topics that routes write. On a gateway, a route from the output of a pipeline
 // module makes that module a writer of the route's topic.
@@ -56,8 +56,7 @@ func (r *relay) pass(ctx context.Context, rn *Runner, writers []*output, p *pipe
 		*r = relay{*p, catalog.LogRanges{}, catalog.LogRanges{}}
 	}
 	for _, w := range writers {
-		stored, _ := rn.published.Load(w.query.Into)
-		position, _ := stored.(int64)
+		position := rn.published.load(w.query.Into)
 		if done, err := rn.hasRead(ctx, r.outputs, w.query.Into, position); !done {
 			return false, err
 		}

@@ -61,8 +61,8 @@ type Runner struct {
 	noticed    map[string]settings.Width     // by topic: see noticeGrowth; only Reconcile uses it
 
 	chains      atomic.Pointer[chains]
-	chainsFound chan struct{} // wakes FollowChains
-	published   sync.Map      // int64 by topic: see NotePublished
+	chainsFound chan struct{}            // wakes FollowChains
+	published   lockedMap[string, int64] // by topic: see NotePublished
 
 	rules atomic.Uint32 // version of the rules that the settings name
 

@@ -28,7 +28,7 @@ type source struct {
 	plan       atomic.Pointer[sourcePlan]
 	progress   progress
 
-	recentReports sync.Map // *report by partition: see publishReport
+	recentReports lockedMap[int32, *report] // by partition: see publishReport
 
 	mu      sync.Mutex // guards refused; nothing is called while it is held
 	refused map[refusedTopic]refusal

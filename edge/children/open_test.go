@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/deviceactor"
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/cluster"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -44,7 +45,7 @@ func TestOpenOutlastsASlowRecovery(t *testing.T) {
 	node, err := actors.Start(t.Context(), actors.Options{
 		Log: log, Hub: "hub", Data: t.TempDir(), Partitions: 1,
 		Cluster: func(n actors.ClusterNeeds) (actors.Cluster, error) {
-			return cluster.Start(cluster.Options{Partitions: n.Partitions, DeviceProps: n.DeviceProps})
+			return cluster.Start(cluster.Options{Partitions: n.Partitions, DeviceProps: deviceactor.Props(n.Devices)})
 		},
 		Clock: func() (at, stamp time.Time) {
 			at, stamp = log.Now()

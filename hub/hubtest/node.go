@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/deviceactor"
 	"github.com/gemello/gemello/cluster"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
@@ -66,7 +67,7 @@ func StopActors(t *testing.T, node *actors.Node) {
 
 func alone(n actors.ClusterNeeds) (actors.Cluster, error) {
 	return cluster.Start(cluster.Options{
-		Partitions: n.Partitions, DeviceProps: n.DeviceProps, MaxActivations: n.MaxActors,
+		Partitions: n.Partitions, DeviceProps: deviceactor.Props(n.Devices), MaxActivations: n.MaxActors,
 		MaxRunning: 1, // so that small tests also park their actors
 		Now:        n.Now, Logger: n.Logger, Registerer: n.Registerer,
 	})

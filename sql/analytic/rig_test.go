@@ -55,7 +55,7 @@ func (r *rig) start(budget int64) {
 		}
 	}
 	r.budget = windows.NewBudget(budget)
-	r.Stage = New(r.plan, stage.Storage{Prefix: []byte("p"), Budget: r.budget, Scratch: &stagetest.Store{}}, output{r})
+	r.Stage = New(r.plan, stage.Storage{Prefix: []byte("p"), Budget: r.budget, Scratch: &stagetest.Store{}}, output{r}).(*Stage)
 	r.must(r.Load(r.store))
 }
 

@@ -56,7 +56,7 @@ type Stage struct {
 }
 
 // New returns a stage without state.
-func New(plan *sql.Analytic, storage stage.Storage, out stage.Output) *Stage {
+func New(plan *sql.Analytic, storage stage.Storage, out stage.Output) stage.Stage {
 	s := &Stage{calls: plan.Calls, out: out, work: storage.Work, remarks: storage.Remarks, waiting: rowstore.NewReorder(storage.Part('r'))}
 	for i := range s.calls {
 		s.queues += queuesOf(&s.calls[i])

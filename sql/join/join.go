@@ -71,7 +71,7 @@ type container interface {
 }
 
 // New returns an empty join. The environment belongs to the join's node, and evaluates its condition.
-func New(plan *sql.Join, env *sql.Env, storage stage.Storage, out stage.Output) *Stage {
+func New(plan *sql.Join, env *sql.Env, storage stage.Storage, out stage.Output) stage.Stage {
 	s := &Stage{
 		plan: plan, env: env, out: out, work: storage.Work,
 		buffer:    rowstore.NewReorder(storage.Part('b')),

@@ -104,7 +104,7 @@ func (r *rig) restart() {
 	if r.budget > 0 {
 		storage.Budget = windows.NewBudget(r.budget)
 	}
-	r.stage = New(r.plan(), r.node.NewEnv(), storage, r)
+	r.stage = New(r.plan(), r.node.NewEnv(), storage, r).(*Stage)
 	r.check(r.stage.Load(r.store))
 }
 

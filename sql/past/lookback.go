@@ -43,7 +43,7 @@ func (q *Query) readsBefore(source string) (longest windows.Tick) {
 // earlier stage has made has no arrival time. It is early if no record of the range can have caused it.
 func (n *node) sideOf(t windows.Tick) int {
 	g := n.g
-	if _, holds := n.stage.(*keyed.Held); holds && (g.early || t < g.oldest && t <= tickOf(g.run.o.From)) {
+	if _, holds := n.stage.(keyed.Holder); holds && (g.early || t < g.oldest && t <= tickOf(g.run.o.From)) {
 		return keyed.Early
 	}
 	return 0

@@ -39,7 +39,7 @@ func (n *node) open() (err error) {
 	storage.Remarks = func(e remark.Event) { n.g.note(e, q.SenderOf(e.Group)) }
 	if q.Operator != nil || q.Window == nil {
 		n.stage, err = execution.NewStage(q, n.env, storage, n)
-		if held, ok := n.stage.(*keyed.Held); ok {
+		if held, ok := n.stage.(keyed.Holder); ok {
 			held.Limit(tickOf(n.g.run.o.From), tickOf(n.g.run.o.To))
 		}
 		return err

@@ -43,7 +43,7 @@ func newRig(t testing.TB, seconds int, clauses string) *rig {
 func (r *rig) start(budget int64) {
 	node := r.query.Input
 	r.budget = windows.NewBudget(budget)
-	r.Stage = New(node.Operator.(*sql.Match), node.NewEnv(), stage.Storage{Prefix: []byte("p"), Budget: r.budget, Scratch: &stagetest.Store{}}, output{r})
+	r.Stage = New(node.Operator.(*sql.Match), node.NewEnv(), stage.Storage{Prefix: []byte("p"), Budget: r.budget, Scratch: &stagetest.Store{}}, output{r}).(*Stage)
 	r.must(r.Load(r.store))
 }
 

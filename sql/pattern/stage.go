@@ -50,7 +50,7 @@ type Dropper interface {
 const workPerUnit = 250
 
 // New returns a stage without state. The environment belongs to the operator's node.
-func New(plan *sql.Match, env *sql.Env, storage stage.Storage, out stage.Output) *Stage {
+func New(plan *sql.Match, env *sql.Env, storage stage.Storage, out stage.Output) stage.Stage {
 	s := &Stage{
 		plan: plan, out: out, work: storage.Work,
 		drop:    func(row *stage.Row, text string) { out.Fail(row, errkind.Other, text) },

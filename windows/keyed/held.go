@@ -85,8 +85,14 @@ const Early = 1
 // another reading follows.
 const longestGap = 100 * windows.Day
 
+// Holder is a [Held] for other packages. The interface keeps them from compiling its generic code again.
+type Holder interface {
+	stage.Stage
+	Limit(from, to windows.Tick)
+}
+
 // NewHeld returns a stage without state.
-func NewHeld(o HeldOptions) (*Held, error) {
+func NewHeld(o HeldOptions) (Holder, error) {
 	h := &Held{window: o.Window, valid: o.Valid, from: windows.Unset, to: rowstore.Never}
 	codec := rowstore.Codec[heldGroup]{Append: h.appendGroup, Decode: h.decodeGroup, Size: (*heldGroup).bytes}
 	h.driver = newDriver(o.Options, windows.NewAggregator(o.Aggregates), codec)

@@ -161,7 +161,8 @@ func TestStoredBytes(t *testing.T) {
 }
 
 func FuzzDecodeState(f *testing.F) {
-	sliding, session := NewSliding(5, Options{Aggregates: allAggregates}), NewSession(SessionOptions{Options: Options{Aggregates: allAggregates}, By: []int{0}})
+	sliding := NewSliding(5, Options{Aggregates: allAggregates}).(*Sliding)
+	session := NewSession(SessionOptions{Options: Options{Aggregates: allAggregates}, By: []int{0}}).(*Session)
 	f.Add(sliding.append(nil, &slide{}))
 	f.Add(session.append(nil, &sessionState{}))
 	f.Fuzz(func(t *testing.T, b []byte) {

@@ -63,7 +63,7 @@ type sessionState struct {
 }
 
 // NewSession returns a stage without state.
-func NewSession(o SessionOptions) *Session {
+func NewSession(o SessionOptions) stage.Stage {
 	s := &Session{timeout: o.Timeout, maxDuration: o.MaxDuration, origin: o.Origin, by: o.By}
 	s.driver = newDriver(o.Options, windows.NewAggregator(o.Aggregates), rowstore.Codec[sessionState]{
 		Append: s.append, Decode: s.decode, Size: (*sessionState).bytes,

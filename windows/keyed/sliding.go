@@ -81,7 +81,7 @@ func (v *slide) bytes() int {
 }
 
 // NewSliding returns a stage without state.
-func NewSliding(size windows.Tick, o Options) *Sliding {
+func NewSliding(size windows.Tick, o Options) stage.Stage {
 	s := &Sliding{size: size}
 	s.driver = newDriver(o, windows.NewSlidingAggregator(o.Aggregates), rowstore.Codec[slide]{
 		Append: s.append, Decode: s.decode, Size: (*slide).bytes,

@@ -75,7 +75,7 @@ func (p *pipeline) open() error {
 		if err != nil {
 			return fmt.Errorf("pipeline %q: %w", p.def.Name, err)
 		}
-		if _, holds := s.(*keyed.Held); holds {
+		if _, holds := s.(keyed.Holder); holds {
 			p.figures.Holds = true
 		}
 		n.closed.forget(windows.Unset)

@@ -88,7 +88,7 @@ func (ed *Editor) ApplyAs(ctx context.Context, a device.Audit, how How, defs ...
 	}
 	for i := range defs {
 		name := defs[i].Name
-		if err := cmp.Or(ed.collection().Check(ctx, name, ed.Settings.Get(settings.Pipeline+name)), ed.checkFormat(&defs[i])); err != nil {
+		if err := cmp.Or(collection(ed).Check(ctx, name, ed.Settings.Get(settings.Pipeline+name)), ed.checkFormat(&defs[i])); err != nil {
 			return nil, err
 		}
 	}

@@ -39,7 +39,7 @@ func (ed *Editor) removePipeline(ctx context.Context, name string, a device.Audi
 		if definition == nil { // it was stopped
 			entries = append(entries, settings.Entry{Key: settings.Pipeline + name, Audit: catalog.PipelineAudit("delete", name, a)})
 		} else {
-			effect, deleted, err := ed.collection().Delete(ctx, values, name, a)
+			effect, deleted, err := collection(ed).Delete(ctx, values, name, a)
 			if err != nil {
 				return nil, err
 			}

@@ -17,7 +17,7 @@ import (
 
 // collection reads and deletes pipelines. An apply calls [Runner.admit] instead of Put, because it writes even an
 // unchanged definition again, which retries a suspended pipeline.
-func (ed *Editor) collection() *settings.Collection[pipelines.Definition] {
+func collection(ed *Editor) *settings.Collection[pipelines.Definition] {
 	return &settings.Collection[pipelines.Definition]{
 		Kind: resource.Pipeline, Prefix: settings.Pipeline, Object: "pipelines/", Describe: ed.DescribePipeline,
 		NotFound: func(name string) error { return fmt.Errorf("%w: %q", catalog.ErrNoPipeline, name) },
@@ -57,7 +57,7 @@ func (ed *Editor) describe(d pipelines.Definition, digests map[string]string) *r
 
 // admit is [settings.Admit] for a definition with new reference data.
 func (ed *Editor) admit(ctx context.Context, values map[string][]byte, d pipelines.Definition, digests map[string]string) (*resource.Effect, []settings.Entry, error) {
-	old, next := ed.collection().Resource(d.Name, values[settings.Pipeline+d.Name]), ed.describe(d, digests)
+	old, next := collection(ed).Resource(d.Name, values[settings.Pipeline+d.Name]), ed.describe(d, digests)
 	if old != nil && old.ETag == next.ETag {
 		next = old
 	}
