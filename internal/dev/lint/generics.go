@@ -2,31 +2,55 @@ package lint
 
 import (
 	"fmt"
-	"go/ast"
 	"slices"
-	"strings"
 )
 
 // costlyLibrary is a package whose types lead to much generic code.
 type costlyLibrary struct {
 	path  string
+	only  []string // its costly types, if they are few
 	cheap []string // its types that lead to none
+	// shownBy lists the packages that may show its types, because only packages that hide them build on these.
+	shownBy []string
+}
+
+func (l costlyLibrary) has(s symbol) bool {
+	if s.pkg != l.path || slices.Contains(l.cheap, s.name) {
+		return false
+	}
+	return l.only == nil || slices.Contains(l.only, s.name)
 }
 
 var costlyLibraries = []costlyLibrary{
-	{path: "github.com/cockroachdb/pebble/v2"},
-	{path: "github.com/cockroachdb/pebble/v2/sstable"},
+	{path: "github.com/cockroachdb/pebble/v2", shownBy: pebbleParts},
+	{path: "github.com/cockroachdb/pebble/v2/sstable", shownBy: pebbleParts},
 	{path: "github.com/twmb/franz-go/pkg/kgo", cheap: []string{"Record", "RecordHeader", "RecordAttrs", "Decompressor"}},
 	{path: "github.com/twmb/franz-go/pkg/kadm", cheap: []string{"Metadata"}},
 	{path: "github.com/asynkron/protoactor-go/remote"},
 	{path: "github.com/hashicorp/memberlist", cheap: []string{"Packet"}},
 	{path: "google.golang.org/grpc"},
+	{path: "github.com/asynkron/protoactor-go/actor", shownBy: []string{"actors/deviceactor", "cluster/..."}},
+	{path: "github.com/minio/minio-go/v7", only: []string{"Client", "Core"}},
+	{path: "github.com/parquet-go/parquet-go", shownBy: []string{"features/history/rowfile"}},
+	{path: "github.com/twmb/avro"},
+	{path: "sync", only: []string{"Map"}, shownBy: []string{"edge/docker", "ingest/mqtt"}},
 }
 
-// pebbleParts may show Pebble's types, because only the packages that hide Pebble build on them.
 var pebbleParts = []string{"persistence/pace", "persistence/logserver/storage"}
 
-// Generics checks that no exported name leads to a type of a costly library.
+// maxThinStatements is how many statements the methods of one of our generic types may have in all, if
+// importers can reach the type.
+const maxThinStatements = 25
+
+// ownShownBy is [costlyLibrary.shownBy] for our own generic types. Importers keep the values of these
+// packages only in interfaces.
+var ownShownBy = []string{"cluster", "sql/analytic", "sql/join", "sql/pattern", "windows/keyed"}
+
+// hotHolders hold one of our generic types directly, because an interface would cost time for each message.
+var hotHolders = []string{"devices.activitySlot"}
+
+// Generics checks that no exported name leads to a type of a costly library, or to one of our own generic
+// types that has much code.
 //
 // When a package uses a type, Go compiles the methods of every generic type that is reachable from
 // that type into the package again. Unexported fields count, and so do the signatures of unexported
@@ -36,106 +60,28 @@ var pebbleParts = []string{"persistence/pace", "persistence/logserver/storage"}
 // The check follows fields and signatures breadth first, and so reports the shortest way. Function
 // bodies do not count, even if they are inlined.
 func Generics(t *Tree) []string {
-	type step struct {
-		to  symbol
-		way string
+	g := newTypeGraph(t)
+
+	ways := g.waysTo(g.usesLargeGeneric, ownShownBy)
+	for _, l := range costlyLibraries {
+		ways = append(ways, g.waysTo(func(_, to symbol) bool { return l.has(to) }, l.shownBy)...)
 	}
-	var queue []step
-	uses, seen := map[symbol][]typeUse{}, map[symbol]bool{}
-	for _, f := range t.Files {
-		if f.Test || f.AST.Name.Name == "main" {
-			continue
-		}
-		f.declarations(func(name, member string, typ ast.Node) {
-			s := symbol{Module + "/" + f.Package, name}
-			uses[s] = f.appendUses(uses[s], member, typ)
-			if ast.IsExported(name) && !seen[s] && !matchesAny(pebbleParts, f.Package) {
-				seen[s] = true
-				queue = append(queue, step{s, s.String()})
-			}
-		})
-	}
+
 	var out []string
-	for ; len(queue) > 0; queue = queue[1:] {
-		for _, m := range uses[queue[0].to] {
-			if seen[m.to] {
-				continue
-			}
-			way := queue[0].way + m.member + " -> " + m.to.String()
-			if m.to.costly() {
-				out = append(out, fmt.Sprintf("%s: %s: every importer would compile the library's generic code again; "+
-					"give one field on this way an interface type, or turn one method into a function", t.at(m.at), way))
-				continue
-			}
-			seen[m.to] = true
-			queue = append(queue, step{m.to, way})
-		}
+	for _, w := range ways {
+		out = append(out, fmt.Sprintf("%s: %s: every importer would compile the generic code again; "+
+			"give one field on this way an interface type, or turn one method into a function", t.at(w.last.at), w.text))
 	}
 	return out
 }
 
-// symbol is a package-level name with the import path of its package.
-type symbol struct{ pkg, name string }
-
-func (s symbol) String() string { return localName(s.pkg) + "." + s.name }
-
-func (s symbol) costly() bool {
-	return slices.ContainsFunc(costlyLibraries, func(l costlyLibrary) bool { return l.path == s.pkg && !slices.Contains(l.cheap, s.name) })
-}
-
-// typeUse is a use of a type in a declaration.
-type typeUse struct {
-	member string // the field or method, with a leading dot; may be empty
-	to     symbol
-	at     ast.Node
-}
-
-// declarations calls visit with the type of each package-level declaration. A method counts as a member
-// of its receiver's type.
-func (f *File) declarations(visit func(name, member string, typ ast.Node)) {
-	ast.Inspect(f.AST, func(n ast.Node) bool {
-		switch n := n.(type) {
-		case *ast.FuncDecl:
-			if n.Recv == nil {
-				visit(n.Name.Name, "()", n.Type)
-			} else if receiver := f.appendUses(nil, "", n.Recv); len(receiver) > 0 {
-				visit(receiver[0].to.name, "."+n.Name.Name+"()", n.Type)
-			}
-		case *ast.TypeSpec:
-			visit(n.Name.Name, "", n.Type)
-		case *ast.ValueSpec:
-			for _, name := range n.Names {
-				if n.Type != nil {
-					visit(name.Name, "", n.Type)
-				}
-			}
-		default:
-			return true
-		}
+// usesLargeGeneric reports whether a declaration uses one of our generic types that it should hide.
+func (g *typeGraph) usesLargeGeneric(from, to symbol) bool {
+	switch {
+	case g.generic[from] && from.pkg == to.pkg: // a constructor or a part of the type instantiates nothing
 		return false
-	})
-}
-
-// appendUses appends the named types in a type expression to list.
-func (f *File) appendUses(list []typeUse, member string, typ ast.Node) []typeUse {
-	ast.Inspect(typ, func(n ast.Node) bool {
-		switch n := n.(type) {
-		case *ast.Field:
-			name := member
-			if len(n.Names) > 0 && !strings.HasSuffix(member, "()") {
-				name += "." + n.Names[0].Name
-			}
-			list = f.appendUses(list, name, n.Type)
-		case *ast.SelectorExpr:
-			if x, ok := n.X.(*ast.Ident); ok {
-				list = append(list, typeUse{member, symbol{f.Imports[x.Name], n.Sel.Name}, n})
-			}
-		case *ast.Ident:
-			list = append(list, typeUse{member, symbol{Module + "/" + f.Package, n.Name}, n})
-		default:
-			return true
-		}
+	case slices.Contains(hotHolders, from.String()):
 		return false
-	})
-	return list
+	}
+	return g.generic[to] && g.statements[to] > maxThinStatements
 }

@@ -11,6 +11,12 @@ import (
 func TestEachRuleCatchesAPlantedFault(t *testing.T) {
 	ours := func(pkg string) string { return `import _ "` + Module + `/` + pkg + `"` }
 	const pebble = "package a\nimport \"github.com/cockroachdb/pebble/v2\"\n"
+	generic := func(statements int, user string) map[string]string {
+		return map[string]string{
+			"a/a.go": "package a\ntype Map[V any] int\nfunc New[V any]() Map[V]\nfunc (Map[V]) Get() {" + strings.Repeat("f();", statements) + "}",
+			"b/b.go": "package b\nimport \"" + Module + "/a\"\n" + user,
+		}
+	}
 	const unclear = "package a\nvar x = a || b && c"
 	inTest := func(body string) map[string]string {
 		return map[string]string{"a/a_test.go": "package a\nimport \"testing\"\nfunc f() { " + body + " }"}
@@ -58,6 +64,10 @@ func TestEachRuleCatchesAPlantedFault(t *testing.T) {
 			"b/a.go":                "package b\nimport \"" + Module + "/persistence/pace\"\nfunc Open() pace.A",
 		}, "b.Open() -> pace.A -> pebble.DB"},
 		{"costly type behind an interface", Generics, map[string]string{"a/a.go": pebble + "type A struct{ db any }\nfunc db(a A) *pebble.DB { return a.db.(*pebble.DB) }"}, ""},
+		{name: "sync.Map in a field", rule: Generics, files: map[string]string{"a/a.go": "package a\nimport \"sync\"\ntype A struct{ mu sync.Mutex; m sync.Map }"}, want: "a.A.m -> sync.Map"},
+		{name: "large generic type of ours", rule: Generics, files: generic(maxThinStatements+1, "type B struct{ m a.Map[int] }"), want: "b.B.m -> a.Map"},
+		{name: "large generic type out of reach", rule: Generics, files: generic(maxThinStatements+1, "type b struct{ m a.Map[int] }")},
+		{name: "thin generic type of ours", rule: Generics, files: generic(maxThinStatements, "type B struct{ m a.Map[int] }")},
 
 		{"clock in a pure package", Purity, map[string]string{"windows/a.go": "package windows\nimport \"time\"\nvar _ = time.Now()"}, "time.Now"},
 		{"clock under another name", Purity, map[string]string{"windows/a.go": "package windows\nimport clk \"time\"\nvar _ = clk.Now()"}, "time.Now"},
