@@ -1,6 +1,9 @@
 package history
 
-import "github.com/gemello/gemello/windows"
+import (
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/reasons"
+)
 
 // Loss says that a source has had records, or may have had records, that a snapshot lacks.
 type Loss struct {
@@ -12,26 +15,12 @@ type Loss struct {
 	Imported bool
 	// Device is empty if the records can be those of any device or key.
 	Device string
-	Reason LossReason
+	// Reason says why the records are gone or unusable. Subject is that of a [reasons.Reason].
+	Reason  reasons.Code
+	Subject string
 	// GoneBy is a time from which no query could read the records, or 0 if no such time is known.
 	GoneBy int64
 }
-
-// LossReason says why records are gone, in words that can follow "because".
-type LossReason string
-
-// The reasons of losses.
-const (
-	LostFromLog      LossReason = "the log has deleted records that no history keeps"
-	LostToExpiry     LossReason = "records have expired from the history"
-	LostToSizeLimit  LossReason = "records were deleted to stay within history.max_bytes"
-	LostInGap        LossReason = "the history has a gap"
-	LostFile         LossReason = "a file of the history is missing or damaged"
-	LostToCompaction LossReason = "the topic is compacted"
-	LostWithTopic    LossReason = "the hub was restored, or the topic was created again"
-	LostToSetback    LossReason = "the log was set back"
-	LostToDeletion   LossReason = "the history of a device was deleted"
-)
 
 // EventTimes returns the event times that a query can have given to the lost records. byMeasured says that
 // the query's event time is $time. late and early are how many milliseconds an event time can be before and

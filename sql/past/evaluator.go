@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/errkind"
+	"github.com/gemello/gemello/windows/reasons"
 	"github.com/gemello/gemello/windows/rowstore"
 )
 
@@ -25,7 +26,7 @@ type evaluator struct {
 	// input sorts what the leaves give to the graph, and output sorts the rows of the result.
 	input, output sorter
 	rejects       rejects
-	doubtEvent    func(reason string) // worker.doubt, or nil for the graph
+	doubtEvent    func(reasons.Code) // worker.doubt, or nil for the graph
 
 	key, text []byte // buffers for an entry
 	typed     []windows.Value

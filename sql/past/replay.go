@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/reasons"
 	"github.com/gemello/gemello/windows/remark"
 	"github.com/gemello/gemello/windows/rowid/newest"
 )
@@ -93,8 +94,7 @@ type Doubt struct {
 	Times windows.Span
 	// Device is empty if it is unknown. The text is valid only during the call.
 	Device string
-	// Reason can follow "because".
-	Reason string
+	Reason reasons.Code
 	// Lasting says that the input is a row that even a repair has left incomplete.
 	Lasting bool
 }
@@ -201,7 +201,7 @@ func (r *run) finishReplay(ctx context.Context, snapshots []*history.Snapshot, p
 		}
 		for _, loss := range losses {
 			replay.Loss(r.q.Sources[i], loss)
-			lostFile = lostFile || loss.Reason == history.LostFile
+			lostFile = lostFile || loss.Reason == reasons.LostFile
 		}
 	}
 	switch damaged := slices.IndexFunc(parts, func(p *part) bool { return p.err != nil }); {

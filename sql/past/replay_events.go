@@ -12,15 +12,9 @@ import (
 	"github.com/gemello/gemello/sql/execution"
 	"github.com/gemello/gemello/sql/twinpath"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/reasons"
 	"github.com/gemello/gemello/windows/remark"
 	"github.com/gemello/gemello/windows/rowid"
-)
-
-// The reasons of doubts, besides history.ErrTwinUnknown.
-const (
-	incompleteInput = "a row of the source topic is incomplete"
-	failedFunction  = "a JavaScript function exceeded a limit of time, memory or recursion"
-	missingBirth    = "the history lacks a Sparkplug birth message"
 )
 
 // replayed is what a worker of a replay knows about its current event.
@@ -52,7 +46,7 @@ func (w *worker) replayEvent() error {
 	for _, l := range w.source.leaves {
 		err := l.replay()
 		if errors.Is(err, history.ErrTwinUnknown) {
-			w.doubt(history.ErrTwinUnknown.Error() + "; 'gemello pipeline repair --present-twins' uses today's twins, even for the past of a moved device")
+			w.doubt(reasons.UnknownTwin)
 		} else if err != nil {
 			return err
 		}
@@ -85,10 +79,10 @@ func (l *leaf) replay() error {
 	l.env.Timestamp, e.leaf = w.at, l
 	if w.metadata.headers.Header(device.HeaderIncomplete) != nil {
 		at := windows.Instant(w.at)
-		r.doubt(Doubt{Leaf: l.q, Times: at, Device: l.env.Device(), Reason: incompleteInput, Lasting: e.labeled && e.label.Repaired})
+		r.doubt(Doubt{Leaf: l.q, Times: at, Device: l.env.Device(), Reason: reasons.IncompleteInput, Lasting: e.labeled && e.label.Repaired})
 	}
 	if w.decoder.Unnamed() > e.unnamed {
-		w.doubt(missingBirth)
+		w.doubt(reasons.MissingBirth)
 	}
 	if r.twinAt != nil && l.q.ReadsTwin() {
 		if err := w.showTwin(w.at); err != nil {
@@ -156,7 +150,7 @@ func (w *worker) showTwin(at windows.Tick) error {
 }
 
 // doubt reports that the current event cannot be processed as it should be.
-func (w *worker) doubt(reason string) {
+func (w *worker) doubt(reason reasons.Code) {
 	r := w.run.o.replay
 	if l := w.replayed.leaf; l != nil {
 		r.doubt(Doubt{Leaf: l.q, Times: windows.Instant(w.at), Device: l.env.Device(), Reason: reason})
@@ -184,9 +178,9 @@ func (e *evaluator) callReplayed(c *sql.UserCall) (windows.Value, error) {
 		r.runaways.Add(1)
 	}
 	if e.doubtEvent != nil {
-		e.doubtEvent(failedFunction)
+		e.doubtEvent(reasons.FailedFunction)
 	} else {
-		r.doubt(Doubt{Times: windows.Instant(c.Clock), Reason: failedFunction})
+		r.doubt(Doubt{Times: windows.Instant(c.Clock), Reason: reasons.FailedFunction})
 	}
-	return windows.Value{}, errors.New(failedFunction)
+	return windows.Value{}, errors.New(reasons.Reason{Code: reasons.FailedFunction}.Text())
 }

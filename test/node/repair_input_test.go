@@ -11,8 +11,8 @@ import (
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/hub/wiretest"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/persistence/logtest"
+	"github.com/gemello/gemello/windows/reasons"
 )
 
 func TestImportsAreRepairedWithTheirTwinsUntilADeletion(t *testing.T) {
@@ -49,7 +49,7 @@ func TestImportsAreRepairedWithTheirTwinsUntilADeletion(t *testing.T) {
 	n.Must("DELETE", "/devices/d/history", "")
 	request := n.requestRepair("scaled")
 	n.awaitText(request, `"state":"done","percent":100,"added":0,"changed":0,"withdrawn":0,"unchanged":0`)
-	n.awaitText(request, string(history.LostToDeletion))
+	n.awaitText(request, reasons.Reason{Code: reasons.LostToDeletion}.Text())
 	n.awaitSum("scaled", 30)
 
 	hubtest.Eventually(t, "a longer retention of the twin history", func() bool {

@@ -95,7 +95,7 @@ func TestLateReadingsCorrectAChainBesideAFailingRepair(t *testing.T) {
 		switch {
 		case topic == "broken" && !mended.Load():
 			return errors.New("a file is damaged")
-		case topic == "huge", topic == "hourly" && p.LastEnd-p.FirstEnd >= windows.Hour:
+		case topic == "huge", topic == "hourly" && p.Ends.Last()-p.Ends.First() >= windows.Hour:
 			return recompute.ErrTooLarge
 		}
 		return nil

@@ -12,8 +12,8 @@ import (
 	"github.com/gemello/gemello/features/devicetypes/catalog"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql/past"
-	"github.com/gemello/gemello/sql/past/recompute"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/reasons"
 )
 
 // renamesFor returns the types with former fields: as their own edits have them, and as a pipeline's edits suggest.
@@ -66,7 +66,7 @@ func (s *Service) Outdated(ctx context.Context, o past.Options, f history.Filter
 			return err
 		}
 		reason := r.whyOutdated(row, suspected, reads)
-		if reason == "" {
+		if reason.Code == "" {
 			return nil
 		}
 		id := r.from.ref.Device
@@ -75,19 +75,22 @@ func (s *Service) Outdated(ctx context.Context, o past.Options, f history.Filter
 		}
 		losses[id] = history.Loss{
 			Device: id, Arrived: losses[id].Arrived.Join(windows.WholeMillisecond(row.Time)), Measured: losses[id].Measured.Join(timesOf(row)),
-			Reason: history.LossReason(reason),
+			Reason: reason.Code, Subject: reason.Subject,
 		}
 		return nil
 	})
 	return slices.Collect(maps.Values(losses)), err
 }
 
-// whyOutdated says why the readings of a row lack a field that a query reads, or returns "" if they are usable.
-func (r *reader) whyOutdated(row *history.Row, suspected []*catalog.Stored, reads func(field string) bool) string {
-	t, imported := r.from.t, row.ImportedAsReading()
-	if t == nil && len(row.Readings) == 0 && (!imported || r.from.generation != "") {
-		return "" // no type has named these members
+// whyOutdated says why the readings of a row lack a field that a query reads, or returns no code if they are usable.
+func (r *reader) whyOutdated(row *history.Row, suspected []*catalog.Stored, reads func(field string) bool) reasons.Reason {
+	t := r.from.t
+	imported := row.ImportedAsReading()
+	untyped := t == nil && len(row.Readings) == 0
+	if untyped && (!imported || r.from.generation != "") {
+		return reasons.Reason{} // no type has named these members
 	}
+
 	stored := namesOf(r.stored(row))
 	lacks := func(field string) bool { return !stored[strings.ToLower(field)] && reads(field) }
 	ofEarlierDevice := row.Partition >= 0 && row.Time < r.from.Since
@@ -98,13 +101,14 @@ func (r *reader) whyOutdated(row *history.Row, suspected []*catalog.Stored, read
 			r.read(row)
 		}
 		if slices.ContainsFunc(missing, func(field string) bool { return namesOf(r.readings)[strings.ToLower(field)] }) {
-			return recompute.NeedsReread + "; run 'gemello type reread " + t.Name + "', and then 'gemello pipeline repair'"
+			return reasons.Reason{Code: reasons.NeedsReread, Subject: t.Name}
 		}
 		if !retyped || !r.erases(row) {
-			return ""
+			return reasons.Reason{}
 		}
 		t = nil // a reread keeps the row, which any type may have read
 	}
+
 	// No driver can say what the row should have, so a former field may be the old name of any newer field.
 	for _, e := range suspected {
 		missing := 0
@@ -113,13 +117,15 @@ func (r *reader) whyOutdated(row *history.Row, suspected []*catalog.Stored, read
 				missing++
 			}
 		}
+
 		former := slices.DeleteFunc(slices.Clone(e.Removed), func(field string) bool { return !stored[field] })
 		unread := slices.DeleteFunc(slices.Clone(former), reads)
-		if (t == nil || t.Name == e.Name) && len(unread) > 0 && missing > len(former)-len(unread) {
-			return "readings that cannot be reread still have the former field " + unread[0] + "; make the query read the new and the old name with COALESCE"
+		mayHaveType := t == nil || t.Name == e.Name
+		if mayHaveType && len(unread) > 0 && missing > len(former)-len(unread) {
+			return reasons.Reason{Code: reasons.FormerField, Subject: unread[0]}
 		}
 	}
-	return ""
+	return reasons.Reason{}
 }
 
 // timesOf returns a period that has each $time of a row.

@@ -49,7 +49,7 @@ func TestARenameOutdatesTheReadingsOfAnEarlierType(t *testing.T) {
 	reader := r.s.newReader(r.s.Catalog.Current())
 	r.must(reader.findSender(t.Context(), &r.rows[0]))
 	outdated := func(fields ...string) bool {
-		return reader.whyOutdated(&r.rows[0], r.s.renamesFor("", reader.types), func(field string) bool { return slices.Contains(fields, field) }) != ""
+		return reader.whyOutdated(&r.rows[0], r.s.renamesFor("", reader.types), func(field string) bool { return slices.Contains(fields, field) }).Code != ""
 	}
 	r.want(fmt.Sprint(outdated("air"), outdated("air", "t")), "true false")
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/gemello/gemello/features/history/deletions"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows/reasons"
 )
 
 // Hiding is a [history.Reader] that leaves out the rows of devices whose history was deleted.
@@ -68,7 +69,7 @@ const deletionTakes = 60_000
 func lossesOfDeletions(deleted deletions.Set, f history.Filter) (all []history.Loss) {
 	for _, d := range deleted.After(0) {
 		if _, wanted := slices.BinarySearch(f.Keys, d.Device); (wanted || f.Keys == nil) && d.Through >= f.From {
-			loss := lossThrough(d.Through, history.LostToDeletion)
+			loss := lossThrough(d.Through, reasons.LostToDeletion)
 			loss.Device, loss.GoneBy = d.Device, d.Through+deletionTakes
 			all = append(all, loss)
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/reasons"
 )
 
 // failures collects the files that the scans of a snapshot could not read.
@@ -26,7 +27,7 @@ type failures struct {
 func (f *failures) note(file *manifest.File, err error, lasting bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if loss := lossOf(file, history.LostFile); !lasting {
+	if loss := lossOf(file, reasons.LostFile); !lasting {
 		f.passing = err
 	} else if !slices.Contains(f.lost, loss) {
 		f.lost = append(f.lost, loss)
@@ -39,12 +40,12 @@ func (f *failures) get() ([]history.Loss, error) {
 	return slices.Clone(f.lost), f.passing
 }
 
-func lossOf(f *manifest.File, reason history.LossReason) history.Loss {
+func lossOf(f *manifest.File, reason reasons.Code) history.Loss {
 	return history.Loss{Arrived: f.Arrived(), Measured: f.Measured.Span(), Imported: isImported(*f), Reason: reason}
 }
 
 // lossThrough returns the loss of all records that had arrived by a time. The time 0 gives an empty loss.
-func lossThrough(ms int64, reason history.LossReason) history.Loss {
+func lossThrough(ms int64, reason reasons.Code) history.Loss {
 	if ms == 0 {
 		return history.Loss{}
 	}
@@ -73,15 +74,15 @@ func (q *query) losses(ctx context.Context) ([]history.Loss, error) {
 			return nil, fmt.Errorf("cannot tell which records of %s the log has deleted: %w", q.source, err)
 		}
 	}
-	all = append(all, lossThrough(log.compacted, history.LostToCompaction), lossThrough(facts.Forgotten, history.LostToDeletion))
+	all = append(all, lossThrough(log.compacted, reasons.LostToCompaction), lossThrough(facts.Forgotten, reasons.LostToDeletion))
 	if q.manifest != nil {
 		all = append(all, q.lossesOfHistory(log)...)
 	} else {
-		all = append(all, lossThrough(log.trimmed, history.LostFromLog), lossThrough(log.replaced, history.LostWithTopic),
-			history.Loss{Arrived: facts.Imported.Span(), Imported: true, Reason: history.LostFile})
+		all = append(all, lossThrough(log.trimmed, reasons.LostFromLog), lossThrough(log.replaced, reasons.LostWithTopic),
+			history.Loss{Arrived: facts.Imported.Span(), Imported: true, Reason: reasons.LostFile})
 		if q.o.Setback != nil {
 			lost := q.o.Setback()
-			all = append(all, history.Loss{Arrived: lost, Reason: history.LostToSetback, GoneBy: lost.ToMillis()})
+			all = append(all, history.Loss{Arrived: lost, Reason: reasons.LostToSetback, GoneBy: lost.ToMillis()})
 		}
 	}
 	if q.source != history.Devices { // in a topic, $time can be a member of the payload
@@ -144,13 +145,13 @@ func (q *query) lossesOfLog(ctx context.Context, facts *witness.Facts) (lost log
 // lossesOfHistory returns the losses of a source that has a manifest.
 func (q *query) lossesOfHistory(log logLosses) []history.Loss {
 	m := q.manifest
-	all := []history.Loss{lossThrough(m.Restarted, history.LostFile)}
+	all := []history.Loss{lossThrough(m.Restarted, reasons.LostFile)}
 	oneTopic := q.view != nil && len(m.Positions) == 1 && m.Current().TopicID == q.view.TopicID()
 	if oneTopic { // otherwise, the gaps say what was lost between the topics
-		all = append(all, lossThrough(log.replaced, history.LostWithTopic))
+		all = append(all, lossThrough(log.replaced, reasons.LostWithTopic))
 	}
 	for _, g := range slices.Concat(m.Gaps, q.resumed.Gaps) {
-		loss := history.Loss{Arrived: windows.BetweenMillis(g.From, g.To), Reason: history.LostInGap}
+		loss := history.Loss{Arrived: windows.BetweenMillis(g.From, g.To), Reason: reasons.LostInGap}
 		if g.Cause != manifest.LogRetention { // retention deletes records long after their arrival
 			loss.GoneBy = g.To
 		}
@@ -190,13 +191,13 @@ func endBefore(l history.Loss, ms int64) history.Loss {
 	return l
 }
 
-func reasonOf(cause manifest.Cause) history.LossReason {
+func reasonOf(cause manifest.Cause) reasons.Code {
 	switch cause {
 	case manifest.Expired:
-		return history.LostToExpiry
+		return reasons.LostToExpiry
 	case manifest.SizeLimit:
-		return history.LostToSizeLimit
+		return reasons.LostToSizeLimit
 	default:
-		return history.LostFromLog
+		return reasons.LostFromLog
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/features/history/witness"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows/reasons"
 )
 
 func wantLosses(t *testing.T, s *history.Snapshot, want ...history.Loss) {
@@ -47,25 +48,25 @@ func TestLossesOfATopicWithoutAHistory(t *testing.T) {
 		lookAt(100)
 		s := open("u")
 		must(t, r.log.DeleteRecords(ctx, "u", 0, 1))
-		wantLosses(t, s, lossThrough(minute(1), history.LostFromLog))
+		wantLosses(t, s, lossThrough(minute(1), reasons.LostFromLog))
 		r.append(record)
-		wantLosses(t, open("u"), lossThrough(minute(1), history.LostFromLog))
+		wantLosses(t, open("u"), lossThrough(minute(1), reasons.LostFromLog))
 
 		// A recent record is deleted, and the empty partition then stays quiet.
 		must(t, r.log.DeleteRecords(ctx, "u", 0, 2))
-		wantLosses(t, open("u"), lossThrough(minute(100), history.LostFromLog))
+		wantLosses(t, open("u"), lossThrough(minute(100), reasons.LostFromLog))
 		lookAt(101)
 		lookAt(200)
-		wantLosses(t, open("u"), lossThrough(minute(101), history.LostFromLog))
+		wantLosses(t, open("u"), lossThrough(minute(101), reasons.LostFromLog))
 
 		must(t, r.log.DeleteTopics(ctx, "u"))
 		must(t, r.log.EnsureTopics(ctx, topic))
-		wantLosses(t, open("u"), lossThrough(minute(200), history.LostWithTopic))
+		wantLosses(t, open("u"), lossThrough(minute(200), reasons.LostWithTopic))
 		lookAt(201)
 		lookAt(300)
-		wantLosses(t, open("u"), lossThrough(minute(201), history.LostWithTopic))
+		wantLosses(t, open("u"), lossThrough(minute(201), reasons.LostWithTopic))
 
-		wantLosses(t, open("hub.settings"), lossThrough(minute(300), history.LostToCompaction))
+		wantLosses(t, open("hub.settings"), lossThrough(minute(300), reasons.LostToCompaction))
 		must(t, watcher.Look(ctx, nil))
 		if shared.Has("source-facts/u") {
 			t.Error("the facts of a topic that no pipeline reads are kept")

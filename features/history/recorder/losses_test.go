@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/features/history/deletions"
 	"github.com/gemello/gemello/features/history/reader"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows/reasons"
 )
 
 // wantLosses scans the devices and checks their losses.
@@ -40,7 +41,7 @@ func (r *rig) wantLosses(rd history.Reader, keys []string, want ...string) {
 }
 
 // lost describes a loss in days since the start.
-func lost(from, to any, reason history.LossReason) string {
+func lost(from, to any, reason reasons.Code) string {
 	return fmt.Sprintf("[%v, %v] %s", from, to, reason)
 }
 
@@ -55,10 +56,10 @@ func TestExpiryLosesOnlyTheTimesOfItsFiles(t *testing.T) {
 
 	r.pass(4 * day)
 	n.mustWork()
-	imports := []string{lost(-100, -100, history.LostToExpiry), lost(-50, -50, history.LostToExpiry)}
+	imports := []string{lost(-100, -100, reasons.LostToExpiry), lost(-50, -50, reasons.LostToExpiry)}
 	r.wantLosses(n.reader, nil, imports...) // the log still has the messages
 	r.trim(deviceLog)
-	r.wantLosses(n.reader, nil, append(imports, lost(0, 0, history.LostToExpiry))...)
+	r.wantLosses(n.reader, nil, append(imports, lost(0, 0, reasons.LostToExpiry))...)
 }
 
 func TestALateBeginAGapAFileAndADeletionAreLosses(t *testing.T) {
@@ -68,14 +69,14 @@ func TestALateBeginAGapAFileAndADeletionAreLosses(t *testing.T) {
 	r.pass(day)
 	n := r.node(r.withDeletions)
 	n.mustWork()
-	late := lost("ever", 1, history.LostFromLog)
+	late := lost("ever", 1, reasons.LostFromLog)
 	r.wantLosses(n.reader, nil, late)
 
 	r.send(7)
 	r.trim(deviceLog)
 	r.pass(day)
 	r.send(7)
-	gap := lost(1, 2, history.LostInGap)
+	gap := lost(1, 2, reasons.LostInGap)
 	r.wantLosses(n.reader, nil, gap, late)
 	n.mustWork()
 	r.trim(deviceLog)
@@ -83,11 +84,11 @@ func TestALateBeginAGapAFileAndADeletionAreLosses(t *testing.T) {
 
 	r.delete("d1")
 	hiding := reader.Hiding{Reader: n.reader, Deleted: func(context.Context) (deletions.Set, error) { return *r.set.Load(), nil }}
-	r.wantLosses(hiding, nil, gap, late, "d1"+lost("ever", 2, history.LostToDeletion))
+	r.wantLosses(hiding, nil, gap, late, "d1"+lost("ever", 2, reasons.LostToDeletion))
 	r.wantLosses(hiding, []string{"d2"}, gap, late)
 
 	must(t, os.Remove(r.glob("devices/*/*.parquet")[0]))
-	r.wantLosses(n.reader, nil, lost(2, 2, history.LostFile), gap, late)
+	r.wantLosses(n.reader, nil, lost(2, 2, reasons.LostFile), gap, late)
 }
 
 func TestAPartitionThatWasEmptiedBeforeTheHistoryBeganIsALoss(t *testing.T) {
@@ -100,7 +101,7 @@ func TestAPartitionThatWasEmptiedBeforeTheHistoryBeganIsALoss(t *testing.T) {
 	must(t, r.log.DeleteRecords(t.Context(), deviceLog, 0, ends[0]))
 	n := r.node()
 	n.mustWork()
-	r.wantLosses(n.reader, nil, lost("ever", 2, history.LostFromLog))
+	r.wantLosses(n.reader, nil, lost("ever", 2, reasons.LostFromLog))
 }
 
 func TestAnImportIsAnnouncedAfterItsCommitAlsoAcrossACrash(t *testing.T) {

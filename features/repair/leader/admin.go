@@ -56,10 +56,12 @@ func (s *Service) Request(ctx context.Context, name string, wanted pipelineapi.R
 	if r.To.IsZero() || r.To.After(r.Created) {
 		r.To = r.Created
 	}
-	r.From, r.To = time.UnixMilli(max(r.From.UnixMilli(), 0)).UTC(), r.To.UTC()
+	r.From = time.UnixMilli(max(r.From.UnixMilli(), 0)).UTC()
+	r.To = r.To.UTC()
 	if !r.From.Before(r.To) {
 		return r, fmt.Errorf("%w: the range is empty; choose a 'from' that is in the past and before 'to'", device.ErrArgument)
 	}
+
 	d, err := s.definition(ctx, name)
 	if err != nil {
 		return r, err
@@ -71,9 +73,11 @@ func (s *Service) Request(ctx context.Context, name string, wanted pipelineapi.R
 	if err := s.checkResults(ctx, compiled.Plan); err != nil {
 		return r, err
 	}
+
 	if err := s.o.Pipelines.EnsureRepairsTopic(ctx); err != nil {
 		return r, err
 	}
+
 	action := "repair"
 	if r.DryRun {
 		action = "try-repair"
@@ -142,9 +146,11 @@ func (s *Service) Describe(ctx context.Context, list []pipelineapi.Pipeline) {
 	}
 	a := s.attempt(ctx, call{Op: opStatus}, describeTimeout)
 	writers, _ := s.o.Pipelines.Repairables() // the caller has just read the same definitions
+
 	for i := range list {
 		p := &list[i]
 		p.Remarks = append(s.writerRemarks(p, writers, a.Statuses), p.Remarks...)
+
 		p.Repairs = a.Statuses[p.Name]
 		if a.Failure != "" && p.Repair != "" {
 			p.Repairs = &pipelineapi.RepairStatus{Problem: a.Failure}
@@ -165,7 +171,9 @@ func (s *Service) writerRemarks(reader *pipelineapi.Pipeline, writers []catalog.
 			if seen[w.Name] || !slices.Contains(w.Results, topics[0]) {
 				continue
 			}
-			seen[w.Name], topics = true, append(topics, w.Sources...)
+			seen[w.Name] = true
+			topics = append(topics, w.Sources...)
+
 			if _, kept := schedule.Remarks(cmp.Or(statuses[w.Name], &pipelineapi.RepairStatus{}), s.now()); len(kept) > 0 {
 				remarks = append(remarks, fmt.Sprintf("rows may be wrong or missing, because the pipeline %q, which writes topic %s, "+
 					"could not repair some windows; see the warnings of that pipeline", w.Name, topics[0]))

@@ -10,15 +10,16 @@ import (
 
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams"
-	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/repair/schedule"
+	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/sql/past/recompute"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/reasons"
 	"github.com/gemello/gemello/windows/rowid"
 )
 
@@ -41,64 +42,74 @@ type attempt struct {
 	// The rows for the next commit, with their size and their numbers.
 	rows   []eventlog.Record
 	bytes  int
-	result pipelineapi.RepairResult
+	result schedule.Result
 }
 
 // run computes the piece, and stores the outcome. It returns an error only if the step was interrupted, or
 // the term has ended.
 func (a *attempt) run(ctx context.Context) error {
-	w := a.worker
 	outcome, err := a.compute(ctx)
-	return w.during(ctx, func() error {
-		tooLarge := errors.Is(err, recompute.ErrTooLarge)
-		switch {
-		case err == nil:
-			var outdated []schedule.Range
-			for _, k := range outcome.Outdated {
-				outdated = append(outdated, schedule.Range{Device: k.Device, First: k.FirstEnd, Last: k.LastEnd})
-			}
-			w.ledger.NoteOutdated(a.plan, a.piece, outdated, recompute.NeedsReread)
-			return a.finish(outcome)
-		case (tooLarge || errors.Is(err, errSlow)) && w.ledger.Split(a.plan, a.piece):
-			return nil
-		case tooLarge:
-			end := a.plan.NextEnd(a.piece.First - 1)
-			reason := "one window needs more memory or disk than a query may use; give the node more, then run gemello pipeline repair"
-			return a.finish(recompute.Outcome{Kept: []recompute.Kept{{Reason: reason, FirstEnd: end, LastEnd: end}}})
+
+	return a.worker.during(ctx, func() error {
+		if err != nil {
+			return a.fail(err)
 		}
-		w.o.Logger.Warn("a repair has failed", "pipeline", w.name, "err", err)
-		w.metrics.failures.Inc()
-		w.noteOutcome(w.name, err)
-		if errors.Is(err, device.ErrUnavailable) || errors.Is(err, device.ErrBusy) {
-			return nil // the same piece can succeed later
+
+		var outdated []schedule.Entry
+		for _, k := range outcome.Outdated {
+			outdated = append(outdated, schedule.Entry{Device: k.Device, Ends: k.Ends})
 		}
-		w.ledger.Fail(a.plan, a.piece, err.Error())
-		return w.save(nil)
+		a.worker.ledger.NoteOutdated(a.plan, a.piece, outdated)
+		return a.finish(outcome)
 	})
+}
+
+// fail decides what becomes of a piece that could not be computed. It requires the lock.
+func (a *attempt) fail(cause error) error {
+	w := a.worker
+	tooLarge := errors.Is(cause, recompute.ErrTooLarge)
+
+	// A part of the piece may succeed.
+	if tooLarge || errors.Is(cause, errSlow) {
+		if split := w.ledger.Split(a.plan, a.piece); split {
+			return nil
+		}
+	}
+
+	// A single window stays too large, and must not hold up the later windows.
+	if tooLarge {
+		kept := recompute.Kept{Reason: reasons.Reason{Code: reasons.TooLarge}, Ends: windows.Instant(a.piece.FirstEnd(a.plan))}
+		return a.finish(recompute.Outcome{Kept: []recompute.Kept{kept}})
+	}
+
+	w.o.Logger.Warn("a repair has failed", "pipeline", w.name, "err", cause)
+	w.metrics.failures.Inc()
+	w.noteOutcome(w.name, cause)
+
+	// The same piece can succeed later, so the failure does not count against its request.
+	if errors.Is(cause, device.ErrUnavailable) || errors.Is(cause, device.ErrBusy) {
+		return nil
+	}
+
+	w.ledger.Fail(a.plan, a.piece, cause.Error())
+	return w.save(nil)
 }
 
 // compute waits for a place, and passes the piece's differences to add.
 func (a *attempt) compute(step context.Context) (none recompute.Outcome, err error) {
-	w, p := a.worker, a.piece
+	w := a.worker
+	p := a.piece
 	ctx, cancel := context.WithCancelCause(step)
 	defer cancel(nil)
+
 	compiled, err := w.o.Compile(ctx, a.definition)
 	if err != nil {
 		return none, err
 	}
-	for _, output := range compiled.Plan.Outputs {
-		if err := awaitReadable(ctx, w.o.Log, output.Into); err != nil {
-			return none, err
-		}
+	if err := a.awaitTopics(ctx, compiled); err != nil {
+		return none, err
 	}
-	for topic, refills := range a.refills {
-		if len(refills) == 0 {
-			continue
-		}
-		if err := awaitReadable(ctx, w.o.Log, topic); err != nil {
-			return none, err
-		}
-	}
+
 	select {
 	case w.places <- struct{}{}:
 		defer func() { <-w.places }()
@@ -110,6 +121,7 @@ func (a *attempt) compute(step context.Context) (none recompute.Outcome, err err
 		return none, err
 	}
 	defer place.Release()
+
 	slow := time.AfterFunc(schedule.SlowPiece, func() {
 		if p.Long(a.plan) {
 			cancel(errSlow)
@@ -117,18 +129,8 @@ func (a *attempt) compute(step context.Context) (none recompute.Outcome, err err
 	})
 	defer slow.Stop()
 
-	piece := recompute.Piece{FirstEnd: p.First, LastEnd: p.Last, Devices: p.Devices, Requested: p.Request != nil, Closed: a.closure.Closed, More: p.More}
-	options := recompute.Options{Past: place.Options, Twins: place.Twins, Now: w.o.Now(), Stamp: a.closure.Stamp, Followed: a.closure.Followed}
-	options.Refills, options.Writers = a.refills, w.writers()
-	for _, h := range a.closure.Holes {
-		options.Holes = append(options.Holes, recompute.Hole{Topic: h.Topic, First: max(h.After+1, windows.MinTick), Last: h.Until, Since: h.Restored.UnixMilli()})
-	}
-	if p.Request != nil {
-		if w.indexed != p.Request {
-			w.indexed, w.index = p.Request, past.TimeIndex{}
-		}
-		options.Index = &w.index
-	}
+	piece := recompute.Piece{Ends: p.Ends, Devices: p.Devices, Requested: p.Request != nil, Closed: a.closure.Closed, More: p.More}
+	options := a.options(place)
 	began := time.Now()
 	outcome, err := w.o.Compute(compiled, ctx, piece, options, func(c recompute.Change) error {
 		slow.Stop() // most of the work is done
@@ -136,10 +138,56 @@ func (a *attempt) compute(step context.Context) (none recompute.Outcome, err err
 	})
 	a.took = time.Since(began)
 	w.metrics.seconds.Add(a.took.Seconds())
+
 	if err != nil && ctx.Err() != nil {
 		err = context.Cause(ctx)
 	}
 	return outcome, err
+}
+
+// awaitTopics waits until the piece can read the newest rows of its result topics and its refilled sources.
+func (a *attempt) awaitTopics(ctx context.Context, compiled *recompute.Pipeline) error {
+	for _, output := range compiled.Plan.Outputs {
+		if err := awaitReadable(ctx, a.worker.o.Log, output.Into); err != nil {
+			return err
+		}
+	}
+
+	for topic, refills := range a.refills {
+		if len(refills) == 0 {
+			continue
+		}
+		if err := awaitReadable(ctx, a.worker.o.Log, topic); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// options returns the options for computing the piece in a place.
+func (a *attempt) options(place *pastsql.RepairPlace) recompute.Options {
+	w := a.worker
+	o := recompute.Options{
+		Past:     place.Options,
+		Twins:    place.Twins,
+		Now:      w.o.Now(),
+		Stamp:    a.closure.Stamp,
+		Followed: a.closure.Followed,
+		Refills:  a.refills,
+		Writers:  w.writers(),
+	}
+	for _, h := range a.closure.Holes {
+		o.Holes = append(o.Holes, recompute.Hole{Topic: h.Topic, Rows: h.Span, Since: h.Restored.UnixMilli()})
+	}
+
+	if request := a.piece.Request; request != nil {
+		if w.indexed != request {
+			w.indexed = request
+			w.index = past.TimeIndex{}
+		}
+		o.Index = &w.index
+	}
+	return o
 }
 
 // writers returns the value of [recompute.Options.Writers].
@@ -157,6 +205,7 @@ func (s *Service) writers() map[uint32]bool {
 func awaitReadable(ctx context.Context, log *eventlog.Log, topic string) error {
 	deadline := time.Now().Add(attemptTimeout)
 	retry := pause.Backoff{First: 10 * time.Millisecond, Max: pollInterval}
+
 	written, err := log.Offsets(ctx, topic)
 	for partition, r := range written {
 		for stable := r.Stable; stable < r.High && err == nil; {
@@ -168,6 +217,7 @@ func awaitReadable(ctx context.Context, log *eventlog.Log, topic string) error {
 			stable = now.Stable
 		}
 	}
+
 	if errors.Is(err, eventlog.ErrNoTopic) {
 		return fmt.Errorf(`the result topic %s does not exist; "gemello pipeline resume" creates it`, topic)
 	}
@@ -187,6 +237,7 @@ func (a *attempt) add(ctx context.Context, c recompute.Change) error {
 	if a.piece.DryRun {
 		return nil
 	}
+
 	// The key selects the partition, as for live rows.
 	row := eventlog.Record{Topic: c.Topic, Partition: -1, Key: slices.Clone(c.Key), Value: slices.Clone(c.Value)}
 	for _, h := range c.Headers {
@@ -194,6 +245,7 @@ func (a *attempt) add(ctx context.Context, c recompute.Change) error {
 	}
 	a.rows = append(a.rows, row)
 	a.bytes += eventlog.RecordBytes(&row)
+
 	if a.bytes < maxCommitBytes {
 		return nil
 	}
@@ -205,17 +257,17 @@ func (a *attempt) finish(outcome recompute.Outcome) error {
 	w := a.worker
 	a.result.Unchanged = outcome.Unchanged
 	for _, k := range outcome.Kept {
-		if k.Device != "" {
-			k.Reason += fmt.Sprintf(" (device %s)", k.Device)
-		}
-		a.result.Kept = append(a.result.Kept, pipelineapi.KeptRows{Reason: k.Reason, From: k.FirstEnd.Time(), To: k.LastEnd.Time(), Rows: k.Rows, At: w.now()})
+		k.Reason.Device = k.Device // the ledger keeps the reports on different devices apart
+		a.result.Kept = append(a.result.Kept, schedule.Report{Reason: k.Reason, Ends: k.Ends, Rows: k.Rows, At: w.now()})
 	}
-	a.piece.Last = max(a.piece.Last, outcome.LastEnd)
+
+	a.piece.Ends.Until = max(a.piece.Ends.Until, outcome.LastEnd) // the piece may have grown
 	w.ledger.NoteRemarks(a.piece, outcome.Remarks, w.now())
 	w.ledger.Finish(a.plan, a.piece, a.took, w.now())
 	if err := a.commit(); err != nil {
 		return err
 	}
+
 	w.metrics.pieces.WithLabelValues(w.name).Inc()
 	w.metrics.records.Add(float64(outcome.Records))
 	w.noteOutcome(w.name, nil)
@@ -233,6 +285,9 @@ func (a *attempt) commit() error {
 	if !a.piece.DryRun {
 		w.metrics.count(w.name, a.result)
 	}
-	a.rows, a.bytes, a.result = nil, 0, pipelineapi.RepairResult{}
+
+	a.rows = nil
+	a.bytes = 0
+	a.result = schedule.Result{}
 	return nil
 }

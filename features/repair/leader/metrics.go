@@ -4,7 +4,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
-	"github.com/gemello/gemello/api/pipelineapi"
+	"github.com/gemello/gemello/features/repair/schedule"
 )
 
 type metrics struct {
@@ -31,7 +31,7 @@ func newMetrics(r prometheus.Registerer) *metrics {
 	}
 }
 
-func (m *metrics) count(pipeline string, r pipelineapi.RepairResult) {
+func (m *metrics) count(pipeline string, r schedule.Result) {
 	for outcome, n := range map[string]int64{"added": r.Added, "changed": r.Changed, "withdrawn": r.Withdrawn, "unchanged": r.Unchanged} {
 		m.rows.WithLabelValues(pipeline, outcome).Add(float64(n))
 	}

@@ -1,12 +1,10 @@
 package leader
 
 import (
-	"strings"
-
 	"github.com/gemello/gemello/api/pipelineapi"
-	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/features/repair/schedule"
 	"github.com/gemello/gemello/sql/past/recompute"
-	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/reasons"
 )
 
 // refillsOf returns what the finished requests of some writers have put into their topics. It requires the lock.
@@ -17,23 +15,24 @@ func (t *term) refillsOf(writers map[string]string) map[string][]recompute.Refil
 		if t.workers[name] == nil {
 			continue
 		}
+
 		for _, r := range t.workers[name].ledger.Requests {
-			if r.DryRun || r.State != pipelineapi.RepairDone {
-				continue
+			if r.State == pipelineapi.RepairDone && !r.DryRun {
+				all[topic] = append(all[topic], refillOf(r))
 			}
-			refill := recompute.Refill{Began: r.Created, Ends: windows.Between(windows.TickOf(r.From)-r.Slack+1, r.Done)}
-			if !r.To.Before(r.Created) { // the running pipeline writes the later windows
-				refill.Ends.Until = windows.MaxTick
-			}
-			for _, k := range r.Kept {
-				list := &refill.Kept
-				if strings.HasPrefix(k.Reason, string(history.LostToDeletion)) {
-					list = &refill.Partial
-				}
-				*list = append(*list, windows.Between(windows.TickOf(k.From), windows.TickOf(k.To)))
-			}
-			all[topic] = append(all[topic], refill)
 		}
 	}
 	return all
+}
+
+func refillOf(r *schedule.Request) recompute.Refill {
+	refill := recompute.Refill{Began: r.Created, Ends: r.Covered()}
+	for _, k := range r.Kept {
+		if k.Reason.Code == reasons.LostToDeletion { // no repair brings these rows back, so readers must not wait for one
+			refill.Partial = refill.Partial.With(k.Ends)
+		} else {
+			refill.Kept = refill.Kept.With(k.Ends)
+		}
+	}
+	return refill
 }

@@ -90,6 +90,7 @@ func (s *Service) Lead(ctx context.Context) {
 	if err != nil {
 		return
 	}
+
 	defer s.setTerm(nil, "")
 	retry := pause.Backoff{First: 250 * time.Millisecond, Max: 10 * time.Second}
 	for ok := true; ok; ok = retry.Wait(ctx) {
@@ -98,6 +99,7 @@ func (s *Service) Lead(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
+
 		s.o.Logger.Warn("the repairs of pipelines have stopped, and will start again", "err", err)
 		s.metrics.failures.Inc()
 		s.setTerm(nil, err.Error())
@@ -110,7 +112,8 @@ func (s *Service) Lead(ctx context.Context) {
 func (s *Service) setTerm(t *term, failure string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.term, s.failure = t, failure
+	s.term = t
+	s.failure = failure
 	if t == nil {
 		clear(s.statuses)
 		s.metrics.pending.Reset()
@@ -145,7 +148,8 @@ func (s *Service) noteOutcome(name string, err error) {
 		delete(s.setbacks, name)
 		return
 	}
+
 	failures := s.setbacks[name].failures + 1
 	delay := pause.Backoff{First: time.Second, Max: time.Minute}.Delay(failures)
-	s.setbacks[name] = setback{err.Error(), failures, time.Now().Add(delay)}
+	s.setbacks[name] = setback{cause: err.Error(), failures: failures, until: time.Now().Add(delay)}
 }

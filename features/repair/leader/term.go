@@ -58,17 +58,20 @@ func (s *Service) runTerm(ctx context.Context) (err error) {
 	t := &term{Service: s, workers: map[string]*worker{}, places: make(chan struct{}, maxPieces)}
 	t.ctx, t.end = context.WithCancelCause(ctx)
 	defer t.end(nil)
+
 	if err := s.o.Trouble(); err != nil {
 		return err
 	}
 	if err := s.o.Pipelines.EnsureRepairsTopic(ctx); err != nil {
 		return err
 	}
+
 	t.producer, err = s.o.Log.NewTerm(ctx, s.topic, eventlog.TermOptions{})
 	if err != nil {
 		return err
 	}
 	defer t.producer.Close()
+
 	err = t.follow()
 	t.writing.Lock() // no call starts a worker after this
 	t.end(err)
@@ -93,14 +96,17 @@ func (t *term) follow() error {
 	if err != nil {
 		return fmt.Errorf("cannot load the topic %s: %w", t.topic, err)
 	}
+
 	reader, err := t.o.Log.NewReader(eventlog.ReaderOptions{MaxWait: 5 * time.Second})
 	if err != nil {
 		return err
 	}
 	defer reader.Close()
 	reader.Assign(t.topic, 0, next)
+
 	t.setTerm(t, "")
 	t.running.Go(t.followSettings)
+
 	for {
 		batches, err := reader.Poll(t.ctx)
 		added := map[string][]byte{}
@@ -112,6 +118,7 @@ func (t *term) follow() error {
 				}
 			}
 		}
+
 		if err == nil && len(added) > 0 {
 			pause.For(t.ctx, markInterval) // the rest of a short upload arrives, so its rows get one new version
 			err = t.merge(added)
@@ -128,6 +135,7 @@ func (t *term) load() (int64, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	values := map[string][]byte{}
 	err = t.o.Log.ReadRange(t.ctx, t.topic, 0, bounds.Start, bounds.High, func(r *eventlog.Record) error {
 		if r.Value == nil {
@@ -145,7 +153,9 @@ func (t *term) load() (int64, error) {
 
 // merge takes stored ledgers and records with marks, by their keys.
 func (t *term) merge(values map[string][]byte) error {
-	ledgers, marked, keys := map[string]*schedule.Ledger{}, map[string][]marks.Mark{}, []string{}
+	ledgers := map[string]*schedule.Ledger{}
+	marked := map[string][]marks.Mark{}
+	var keys []string
 	for key, value := range values {
 		var list []marks.Mark
 		var err error
@@ -162,10 +172,12 @@ func (t *term) merge(values map[string][]byte) error {
 			marked[m.Pipeline] = append(marked[m.Pipeline], m)
 		}
 	}
+
 	// With older settings, a new pipeline would pass for a deleted pipeline.
 	if err := t.o.Settings.CatchUpShared(t.ctx); err != nil {
 		return err
 	}
+
 	return t.locked(func() error {
 		for name, ledger := range ledgers {
 			t.start(name, ledger).refresh()
@@ -175,6 +187,7 @@ func (t *term) merge(values map[string][]byte) error {
 				w.mark(list)
 			}
 		}
+
 		t.obsolete = append(t.obsolete, keys...)
 		if len(t.obsolete) < maxMerged {
 			return nil
@@ -211,12 +224,13 @@ func (t *term) change(ctx context.Context, c call) error {
 	if err := t.o.Settings.CatchUpShared(ctx); err != nil {
 		return err
 	}
+
 	return t.locked(func() error {
 		w := t.worker(c.Pipeline)
 		switch {
 		case w == nil:
 			return catalog.ErrNoPipeline
-		case c.Op == opCancel:
+		case c.Op == opCancel: // possible even if the pipeline cannot be repaired
 			w.ledger.Cancel(c.Repair.ID)
 			w.interrupt()
 		case w.obstacle != nil:
@@ -226,6 +240,7 @@ func (t *term) change(ctx context.Context, c call) error {
 				return err
 			}
 		}
+
 		t.noteOutcome(w.name, nil) // the user may have removed the cause of a failure
 		pause.Wake(w.wake)
 		return w.save(nil)
@@ -237,6 +252,7 @@ func (t *term) commit(records []eventlog.Record) error {
 	for _, key := range t.obsolete { // first, because a new pipeline may have the name of a deleted pipeline
 		records = append(records, eventlog.Record{Topic: t.topic, Key: []byte(key)})
 	}
+
 	changed := slices.DeleteFunc(slices.Collect(maps.Values(t.workers)), func(w *worker) bool { return !w.changed })
 	var failure error
 	for _, w := range changed {
@@ -244,6 +260,7 @@ func (t *term) commit(records []eventlog.Record) error {
 		failure = cmp.Or(failure, err)
 		records = append(records, eventlog.Record{Topic: t.topic, Key: []byte(ledgerPrefix + w.name), Value: value})
 	}
+
 	if failure == nil && len(records) > 0 {
 		failure = t.producer.Commit(t.ctx, records)
 	}
@@ -251,6 +268,7 @@ func (t *term) commit(records []eventlog.Record) error {
 		t.end(failure)
 		return failure
 	}
+
 	t.obsolete = nil
 	for _, w := range changed {
 		w.changed = false

@@ -9,12 +9,14 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/marks"
 	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/features/repair/schedule"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/reasons"
 )
 
 const (
@@ -68,16 +70,19 @@ func (w *worker) refresh() {
 		w.publish(w.name, nil)
 		return
 	}
+
 	edition := crc32.ChecksumIEEE(value)
 	if w.plan != nil && edition == w.ledger.Edition {
 		return
 	}
+
 	w.interrupt()
 	w.obstacle = w.compile(value)
 	if w.obstacle != nil {
 		w.mark(nil)
 		return
 	}
+
 	if edition != w.ledger.Edition {
 		w.ledger.Follow(w.plan, edition)
 		w.changed = true
@@ -88,10 +93,12 @@ func (w *worker) refresh() {
 }
 
 func (w *worker) compile(value []byte) error {
-	w.definition, w.plan = pipeline.Definition{}, nil
+	w.definition = pipeline.Definition{}
+	w.plan = nil
 	if err := w.o.Settings.ParsePipeline(value, &w.definition); err != nil {
 		return err
 	}
+
 	compiled, err := w.o.Compile(w.ctx, w.definition)
 	if err == nil {
 		w.plan = compiled.Plan
@@ -102,8 +109,11 @@ func (w *worker) compile(value []byte) error {
 // mark adds marks to the ledger. If there is an obstacle, the marks and all pending work become a report.
 func (w *worker) mark(list []marks.Mark) {
 	if w.obstacle != nil {
-		reason := cmp.Or(errors.Unwrap(w.obstacle), w.obstacle) // without the words up to "because"
-		w.changed = w.ledger.Abandon(list, reason.Error(), w.now()) || w.changed
+		cause := cmp.Or(errors.Unwrap(w.obstacle), w.obstacle) // without the words up to "because"
+		reason := reasons.Reason{Code: reasons.Unrepairable, Subject: cause.Error()}
+		if reported := w.ledger.Abandon(list, reason, w.now()); reported {
+			w.changed = true
+		}
 	} else {
 		w.ledger.Mark(w.plan, list, w.now())
 		w.changed = true
@@ -154,6 +164,7 @@ func (w *worker) run(ctx context.Context) {
 		if err != nil { // the step was interrupted, or the term has ended
 			continue
 		}
+
 		select {
 		case <-ctx.Done():
 		case <-w.wake:
@@ -166,13 +177,17 @@ func (w *worker) run(ctx context.Context) {
 func (w *worker) step(ctx context.Context) (sleep time.Duration, err error) {
 	ctx, interrupt := context.WithCancel(ctx)
 	defer interrupt()
-	var first, last windows.Tick
+
+	var awaited windows.Span
 	var pending bool
 	a := &attempt{worker: w}
 	err = w.locked(func() error {
-		w.interrupt, a.plan, a.definition = interrupt, w.plan, w.definition
-		first, last, pending = w.ledger.Awaited(w.plan)
-		if !pending && ctx.Err() == nil {
+		w.interrupt = interrupt
+		a.plan = w.plan
+		a.definition = w.definition
+
+		awaited, pending = w.ledger.Awaited(w.plan)
+		if !pending && ctx.Err() == nil { // without work, nothing is delayed
 			w.noteOutcome(w.name, nil)
 			w.wait("")
 		}
@@ -189,30 +204,42 @@ func (w *worker) step(ctx context.Context) (sleep time.Duration, err error) {
 			return nil
 		})
 	}
-	if last > closure.Closed {
-		w.await(ctx, a.plan.NextEnd(max(first-1, closure.Closed)))
+	if awaited.Last() > closure.Closed {
+		w.await(ctx, a.plan.NextEnd(max(awaited.After, closure.Closed)))
 	}
+
 	var ready bool
 	err = w.during(ctx, func() error {
-		w.closed, a.closure, a.refills = closure.Closed, closure, w.refillsOf(closure.Writers)
+		w.closed = closure.Closed
+		a.closure = closure
+		a.refills = w.refillsOf(closure.Writers)
+
 		if w.ledger.Conclude(w.plan, closure.Due) {
 			return w.save(nil)
 		}
 		if time.Now().After(w.setbackOf(w.name).until) {
 			a.piece, ready = w.ledger.Next(w.plan, closure.Closed, w.now())
 		}
-		if closure.Closed < first && first <= closure.Due {
-			w.wait("the pipeline has not closed these windows yet, because it or a pipeline that it reads is behind")
-		} else {
-			w.wait("")
-		}
-		sleep = max(min(max(first-closure.Due, 0), windows.Ticks(maxSleep)).Duration(), pollInterval)
+		sleep = w.waitForWindow(awaited.First(), &closure)
 		return nil
 	})
 	if !ready {
 		return sleep, err
 	}
 	return 0, a.run(ctx)
+}
+
+// waitForWindow notes whether the window with an end is overdue, and returns the time until the next look.
+func (w *worker) waitForWindow(end windows.Tick, closure *streams.Closure) time.Duration {
+	overdue := windows.Span{After: closure.Closed, Until: closure.Due}
+	if overdue.Has(end) {
+		w.wait("the pipeline has not closed these windows yet, because it or a pipeline that it reads is behind")
+	} else {
+		w.wait("")
+	}
+
+	untilDue := max(end-closure.Due, 0)
+	return max(min(untilDue, windows.Ticks(maxSleep)).Duration(), pollInterval)
 }
 
 // await asks the idle partitions to close the window with an end. The next step repeats the request.

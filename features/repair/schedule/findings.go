@@ -17,9 +17,10 @@ type Findings []remark.Count
 // NoteRemarks adds the remarks of a piece to the piece's report.
 func (l *Ledger) NoteRemarks(p Piece, remarks remark.Tally, now time.Time) {
 	found := &l.Findings
-	if p.Request != nil && p.Request.ID != "" {
+	if p.hasOwnResult() {
 		found = &p.Request.Findings
 	}
+
 	list := found.current(now)
 	for _, c := range remarks.Settled().Counts {
 		c.Last = windows.TickOf(now)
@@ -28,7 +29,9 @@ func (l *Ledger) NoteRemarks(p Piece, remarks remark.Tally, now time.Time) {
 			list = append(list, c)
 			continue
 		}
-		c.N, c.Span = max(c.N, list[i].N), max(c.Span, list[i].Span)
+
+		c.N = max(c.N, list[i].N)
+		c.Span = max(c.Span, list[i].Span)
 		list[i] = c
 	}
 	*found = list

@@ -2,18 +2,16 @@ package schedule
 
 import (
 	"encoding/json"
-	"fmt"
 	"slices"
 	"time"
 	"unicode/utf8"
 
 	"github.com/gemello/gemello/actors/partition/marks"
-	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/reasons"
 )
 
 const (
-	formatVersion = 1
 	// A round begins every roundInterval at most, but an idle pipeline saves up to spareRounds.
 	roundInterval = 10 * time.Second
 	spareRounds   = 3
@@ -34,7 +32,7 @@ const (
 // may have missed the mark's reading.
 type Ledger struct {
 	Version int `json:"version"`
-	// Edition identifies the definition to whose windows all ranges refer, and Reach is that of its plan.
+	// Edition identifies the definition to whose windows all ends refer, and Reach is that of its plan.
 	Edition uint32       `json:"edition"`
 	Reach   windows.Tick `json:"reach"`
 	Pending Set          `json:"pending,omitempty"`
@@ -46,10 +44,10 @@ type Ledger struct {
 	// Rest has the windows that were still open when their requests were done. It has no ID and no state.
 	Rest *Request `json:"rest,omitempty"`
 
-	Repairs int64                    `json:"repairs,omitempty"`
-	Newest  time.Time                `json:"newest,omitzero"`
-	Result  pipelineapi.RepairResult `json:"result,omitzero"`
-	Senders []Sender                 `json:"senders,omitempty"`
+	Repairs int64     `json:"repairs,omitempty"`
+	Newest  time.Time `json:"newest,omitzero"`
+	Result  Result    `json:"result,omitzero"`
+	Senders []Sender  `json:"senders,omitempty"`
 	// Findings are those of the automatic repairs since the last edit.
 	Findings Findings `json:"findings,omitempty"`
 
@@ -58,40 +56,26 @@ type Ledger struct {
 	nextRound time.Time
 }
 
-// Encode returns the stored form of the ledger.
-func (l *Ledger) Encode() ([]byte, error) {
-	l.Version = formatVersion
-	return json.Marshal(l)
-}
-
-// Decode reads the result of [Ledger.Encode].
-func Decode(value []byte) (*Ledger, error) {
-	l := &Ledger{}
-	if err := json.Unmarshal(value, l); err != nil {
-		return nil, err
-	}
-	if l.Version != formatVersion {
-		return nil, fmt.Errorf("unknown format version %d; upgrade this node", l.Version)
-	}
-	return l, nil
-}
-
 // Follow adapts the ledger to a definition of its pipeline, and must precede all other calls with that plan.
 // After an edit, running requests start again, so that their whole range follows one query.
 func (l *Ledger) Follow(plan Plan, edition uint32) {
 	if l.Edition == edition {
 		return
 	}
-	ranges := slices.Concat(l.Pending, l.Round)
-	for i, r := range ranges {
-		sameWindows := plan.Reach() == l.Reach && plan.NextEnd(r.First-1) == r.First
-		if !sameWindows {
-			ends := plan.Affected(windows.Between(r.First-l.Reach, r.Last))
-			ranges[i].First, ranges[i].Last = ends.First(), ends.Last()
+
+	entries := slices.Concat(l.Pending, l.Round)
+	for i, e := range entries {
+		sameWindows := plan.Reach() == l.Reach && plan.NextEnd(e.Ends.After) == e.Ends.First()
+		if !sameWindows { // the marked readings can be anywhere in the old windows
+			entries[i].Ends = plan.Affected(e.Ends.Widen(l.Reach, 0))
 		}
 	}
-	l.Edition, l.Reach, l.Findings = edition, plan.Reach(), nil
-	l.Pending, l.Round = ranges.with(plan), nil
+	l.Pending = entries.with(plan)
+	l.Round = nil
+
+	l.Edition = edition
+	l.Reach = plan.Reach()
+	l.Findings = nil
 	for _, r := range l.unfinished() {
 		r.start(plan)
 	}
@@ -99,22 +83,21 @@ func (l *Ledger) Follow(plan Plan, edition uint32) {
 
 // Mark adds the windows that marks can affect.
 func (l *Ledger) Mark(plan Plan, list []marks.Mark, now time.Time) {
-	var ranges []Range
+	var entries []Entry
 	for _, m := range list {
-		var r Range
+		e := Entry{Ends: plan.Affected(windows.Between(m.From, m.To))}
 		if storable(m.Device) {
-			r.Device = m.Device
+			e.Device = m.Device
 		}
-		ends := plan.Affected(windows.Between(m.From, m.To))
-		r.First, r.Last = ends.First(), ends.Last()
-		if r.First <= r.Last {
-			ranges = append(ranges, r)
+		if !e.Ends.IsEmpty() {
+			entries = append(entries, e)
 		}
+
 		if storable(m.Sender) {
 			l.noteSender(m.Sender, now)
 		}
 	}
-	l.Pending = l.Pending.with(plan, ranges...)
+	l.Pending = l.Pending.with(plan, entries...)
 }
 
 // storable reports whether JSON stores a device's ID exactly, and in little space.
@@ -123,45 +106,61 @@ func storable(id string) bool {
 	return id != "" && len(quoted) <= maxDeviceBytes+len(`""`) && utf8.ValidString(id)
 }
 
+// beginRound makes step 2, if a round is needed and allowed.
 func (l *Ledger) beginRound(plan Plan, closed windows.Tick, now time.Time) {
-	// The second condition ends the wait if the clock was set back.
-	tooSoon := now.Before(l.nextRound) && l.nextRound.Sub(now) <= roundInterval
-	if tooSoon || len(l.Round) > 0 || len(l.Pending) == 0 || l.Pending[0].First > closed {
+	if len(l.Round) > 0 || !l.Pending.hasClosed(closed) {
 		return
 	}
+
+	clockSetBack := l.nextRound.Sub(now) > roundInterval
+	if now.Before(l.nextRound) && !clockSetBack {
+		return
+	}
+
 	l.Round, l.Pending = l.Pending.cut(plan, closed, nil)
 	saved := min(max(now.Sub(l.nextRound), 0), spareRounds*roundInterval)
 	l.nextRound = now.Add(roundInterval - saved)
 }
 
-// Awaited returns the first and the last end of the windows that are still to be repaired, if there are any.
-func (l *Ledger) Awaited(plan Plan) (first, last windows.Tick, ok bool) {
-	first, last = windows.MaxTick, windows.Unset
-	for _, r := range slices.Concat(l.Pending, l.Round) {
-		first, last = min(first, r.First), max(last, r.Last)
+// Awaited returns the span from the first to the last end of the windows that are still to be repaired, and
+// reports whether any work is left. The span can be empty while a request waits for [Ledger.Conclude].
+func (l *Ledger) Awaited(plan Plan) (ends windows.Span, pending bool) {
+	first, last := windows.MaxTick, windows.Unset
+	for _, e := range slices.Concat(l.Pending, l.Round) {
+		first = min(first, e.Ends.First())
+		last = max(last, e.Ends.Last())
 	}
 	for _, r := range l.unfinished() {
-		first, last = min(first, plan.NextEnd(r.Done)), max(last, r.Last)
+		first = min(first, r.nextEnd(plan))
+		last = max(last, r.Left.Last())
 	}
-	return first, last, last != windows.Unset
+	return windows.Between(first, last), last != windows.Unset
 }
 
 // Abandon turns all pending work and further marks into a report, because the pipeline can no longer be
 // repaired. It returns false if there was nothing to report.
-func (l *Ledger) Abandon(list []marks.Mark, reason string, now time.Time) bool {
-	ranges, requests := slices.Concat(l.Pending, l.Round), l.unfinished()
-	for _, m := range list {
-		ranges = append(ranges, Range{First: m.From, Last: m.To + l.Reach})
+func (l *Ledger) Abandon(list []marks.Mark, reason reasons.Reason, now time.Time) bool {
+	var abandoned []windows.Span
+	for _, e := range slices.Concat(l.Pending, l.Round) {
+		abandoned = append(abandoned, e.Ends)
+	}
+	for _, m := range list { // without a plan, only the last known reach says which windows a mark affects
+		abandoned = append(abandoned, windows.Between(m.From, m.To).Widen(0, l.Reach))
 	}
 	if l.Rest != nil {
-		ranges = append(ranges, Range{First: l.Rest.Done, Last: l.Rest.Last})
+		abandoned = append(abandoned, windows.Between(l.Rest.Left.After, l.Rest.Left.Last()))
 	}
-	for _, r := range ranges {
-		l.Report(r.First, r.Last, reason, now)
+	for _, ends := range abandoned {
+		l.report(Report{Reason: reason, Ends: ends, At: now})
 	}
+
+	requests := l.unfinished()
 	for _, r := range requests {
-		r.State, r.Cause = pipelineapi.RepairFailed, reason
+		r.fail(reason.Text())
 	}
-	l.Pending, l.Round, l.Rest = nil, nil, nil
-	return len(ranges)+len(requests) > 0
+
+	l.Pending = nil
+	l.Round = nil
+	l.Rest = nil
+	return len(abandoned)+len(requests) > 0
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/reasons"
 	"github.com/gemello/gemello/windows/remark"
 )
 
@@ -52,6 +53,10 @@ func request(t *testing.T, l *Ledger, id string, from, to windows.Tick) *Request
 	return l.Requests[len(l.Requests)-1]
 }
 
+func unrepairable(why string) reasons.Reason {
+	return reasons.Reason{Code: reasons.Unrepairable, Subject: why}
+}
+
 // drain finishes and returns the pieces that are ready.
 func drain(l *Ledger, closed windows.Tick, now time.Time) (pieces []Piece) {
 	for range 10_000 {
@@ -84,7 +89,7 @@ func TestEachMarkIsCoveredByALaterPieceOfClosedWindows(t *testing.T) {
 			l.Mark(hourly, during, now)
 			switch fate := random.IntN(12); {
 			case !ok:
-			case p.Last > closed:
+			case p.Ends.Last() > closed:
 				t.Fatalf("the piece %v has open windows", p)
 			case fate == 0:
 				l.Split(hourly, p)
@@ -99,11 +104,11 @@ func TestEachMarkIsCoveredByALaterPieceOfClosedWindows(t *testing.T) {
 				l.Finish(hourly, p, 0, now)
 				owed = slices.DeleteFunc(owed, func(m marks.Mark) bool {
 					end := hourly.NextEnd(m.From - 1)
-					return p.First <= end && end <= p.Last && (p.Devices == nil || slices.Contains(p.Devices, m.Device))
+					return p.Ends.First() <= end && end <= p.Ends.Last() && (p.Devices == nil || slices.Contains(p.Devices, m.Device))
 				})
 			}
 			owed = append(owed, during...)
-			if max(len(l.Pending), len(l.Round)) > maxRanges || len(l.Senders) > maxSenders {
+			if max(len(l.Pending), len(l.Round)) > maxEntries || len(l.Senders) > maxSenders {
 				t.Fatalf("the ledger has %d and %d ranges, and %d senders", len(l.Pending), len(l.Round), len(l.Senders))
 			}
 		}
@@ -122,11 +127,11 @@ func TestAMarkDuringAPieceCausesAnotherPiece(t *testing.T) {
 
 func TestDevicesShareAScanButDistantRangesDoNot(t *testing.T) {
 	l := ledgerWith(late("b", hour, 2*hour), late("a", 3*hour, 3*hour), late("c", 9*hour, 12*hour))
-	want := []Piece{{First: hour, Last: 3 * hour, Devices: []string{"a", "b"}}, {First: 9 * hour, Last: 10 * hour, Devices: []string{"c"}}}
+	want := []Piece{{Ends: windows.Between(hour, 3*hour), Devices: []string{"a", "b"}}, {Ends: windows.Between(9*hour, 10*hour), Devices: []string{"c"}}}
 	if got := drain(l, 10*hour, present); fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
-	if !slices.Equal(l.Pending, Set{{"c", 11 * hour, 12 * hour}}) {
+	if !slices.Equal(l.Pending, Set{{Device: "c", Ends: windows.Between(11*hour, 12*hour)}}) {
 		t.Errorf("the open windows are %v", l.Pending)
 	}
 }
@@ -151,7 +156,7 @@ func TestADeviceThatIsAlwaysLateCausesFewRepairsAndIsNamed(t *testing.T) {
 }
 
 func TestLateDevicesAreNamedInALargeFleet(t *testing.T) {
-	for _, c := range []struct{ occasional, always int }{{0, 100}, {maxSenders, 2}} {
+	for _, c := range []struct{ occasional, always int }{{always: 100}, {occasional: maxSenders, always: 2}} {
 		l, now := ledgerWith(), present
 		send := func(prefix string, devices, times int) {
 			for i := range devices * times {
@@ -172,7 +177,7 @@ func TestAPieceIsSplitByTimeAndThenByDevices(t *testing.T) {
 	var sizes []string
 	for more := true; more && len(sizes) < 20; {
 		p, _ := l.Next(hourly, year, present)
-		sizes = append(sizes, fmt.Sprintf("%dx%d", p.Last/hour, len(p.Devices)))
+		sizes = append(sizes, fmt.Sprintf("%dx%d", p.Ends.Last()/hour, len(p.Devices)))
 		more = l.Split(hourly, p)
 	}
 	if got := strings.Join(sizes, " "); got != "24x3 6x3 2x3 1x3 1x1" {
@@ -188,10 +193,10 @@ func TestARequestTakesTurnsWithMarksAndLeavesOpenWindowsForLater(t *testing.T) {
 		switch {
 		case p.Request == nil && i > 1:
 			t.Errorf("the mark has waited for %d pieces", i)
-		case p.Request != nil && p.First != done+1:
-			t.Errorf("a piece begins at %v, and the previous piece ends at %v", p.First, done)
+		case p.Request != nil && p.Ends.First() != done+1:
+			t.Errorf("a piece begins at %v, and the previous piece ends at %v", p.Ends.First(), done)
 		case p.Request != nil:
-			done = p.Last
+			done = p.Ends.Last()
 		}
 	}
 	if l.Conclude(hourly, year-hour) {
@@ -201,11 +206,11 @@ func TestARequestTakesTurnsWithMarksAndLeavesOpenWindowsForLater(t *testing.T) {
 	if !l.Conclude(hourly, year-hour) || r.State != pipelineapi.RepairDone || !r.OpenFrom.Equal(present) {
 		t.Errorf("the request is %+v", r)
 	}
-	if rest := drain(l, year+day, present); len(rest) != 1 || rest[0].First != year-hour+1 || rest[0].Last != year {
+	if rest := drain(l, year+day, present); len(rest) != 1 || rest[0].Ends.First() != year-hour+1 || rest[0].Ends.Last() != year {
 		t.Errorf("the open window gives the pieces %v", rest)
 	}
 	l.Conclude(hourly, year+day)
-	if _, _, pending := l.Awaited(hourly); pending {
+	if _, pending := l.Awaited(hourly); pending {
 		t.Errorf("work is left in %+v", l)
 	}
 }
@@ -237,10 +242,10 @@ func TestPendingWorkFollowsEdits(t *testing.T) {
 	r := request(t, l, "r", 0, 9*hour)
 	drain(l, 5*hour, present)
 	l.Follow(daily, 8)
-	if !slices.Equal(l.Pending, Set{{"a", 2 * day, 3 * day}}) || r.Done != 0 || r.Last != day {
+	if !slices.Equal(l.Pending, Set{{Device: "a", Ends: windows.Between(2*day, 3*day)}}) || r.Left != (windows.Span{Until: day}) {
 		t.Errorf("after the edit, %v and %+v are pending", l.Pending, r)
 	}
-	l.Abandon(nil, "the query has an actor", present)
+	l.Abandon(nil, unrepairable("the query has an actor"), present)
 	want := []string{
 		"the last requested repair has failed: the query has an actor",
 		"could not repair windows that end between 1970-01-03T00:00:00Z and 1970-01-04T00:00:00Z, because the query has an actor",
@@ -253,7 +258,7 @@ func TestPendingWorkFollowsEdits(t *testing.T) {
 func TestReportsLastUntilTheyExpireOrARequestSucceeds(t *testing.T) {
 	l := ledgerWith()
 	for i := range windows.Tick(20) {
-		l.Report((i+1)*day, (i+1)*day, fmt.Sprint("reason ", int(i)), present.Add(-time.Hour))
+		l.report(Report{Reason: unrepairable(fmt.Sprint("reason ", int(i))), Ends: windows.Instant((i + 1) * day), At: present.Add(-time.Hour)})
 	}
 	request(t, l, "r", 0, 2*day)
 	drain(l, year, present)
@@ -285,7 +290,7 @@ func TestARequestEndsTheReportsThatWereAheadOfIt(t *testing.T) {
 		l := ledgerWith()
 		request(t, l, "r", 0, 2*day)
 		drain(l, day, present)
-		l.Count(Piece{}, pipelineapi.RepairResult{Kept: []pipelineapi.KeptRows{{From: end.Time(), To: end.Time(), At: present.Add(time.Second)}}})
+		l.Count(Piece{}, Result{Kept: []Report{{Ends: windows.Instant(end), At: present.Add(time.Second)}}})
 		drain(l, year, present)
 		l.Conclude(hourly, year)
 		if len(l.Result.Kept) != want {
@@ -338,22 +343,22 @@ func TestARequestCoversTheTimeSinceThePreviousEnd(t *testing.T) {
 
 func TestAReportAsksForARereadUntilAllItsWindowsAreRepaired(t *testing.T) {
 	l := ledgerWith()
-	l.NoteOutdated(hourly, Piece{First: hour, Last: day}, []Range{{"a", hour, 3 * hour}, {"b", hour, hour}}, "reread")
-	l.Report(hour, 3*hour, "reread the type", present)
-	l.Report(hour, hour, "a gap", present)
+	l.NoteOutdated(hourly, Piece{Ends: windows.Between(hour, day)}, []Entry{{Device: "a", Ends: windows.Between(hour, 3*hour)}, {Device: "b", Ends: windows.Between(hour, hour)}})
+	l.report(Report{Reason: reasons.Reason{Code: reasons.NeedsReread}, Ends: windows.Between(hour, 3*hour), At: present})
+	l.report(Report{Reason: reasons.Reason{Code: reasons.LostInGap}, Ends: windows.Instant(hour), At: present})
 	for _, p := range []Piece{
-		{First: hour, Last: day, DryRun: true},
-		{First: 2 * hour, Last: 2 * hour},
-		{First: 3 * hour, Last: day},
-		{First: hour, Last: day, Devices: []string{"b", "c"}},
-		{First: hour, Last: hour, Devices: []string{"a"}},
+		{Ends: windows.Between(hour, day), DryRun: true},
+		{Ends: windows.Between(2*hour, 2*hour)},
+		{Ends: windows.Between(3*hour, day)},
+		{Ends: windows.Between(hour, day), Devices: []string{"b", "c"}},
+		{Ends: windows.Between(hour, hour), Devices: []string{"a"}},
 	} {
 		if len(l.Result.Kept) != 2 {
 			t.Fatalf("before %+v, the reports are %v", p, l.Result.Kept)
 		}
-		l.NoteOutdated(hourly, p, nil, "reread")
+		l.NoteOutdated(hourly, p, nil)
 	}
-	if kept := l.Result.Kept; len(kept) != 1 || kept[0].Reason != "a gap" || len(l.Outdated) > 0 {
+	if kept := l.Result.Kept; len(kept) != 1 || kept[0].Reason.Code != reasons.LostInGap || len(l.Outdated) > 0 {
 		t.Errorf("the reports are %v, and %v are outdated", kept, l.Outdated)
 	}
 }

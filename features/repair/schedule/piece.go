@@ -17,41 +17,51 @@ const (
 	maxFailures = 5
 )
 
-// Piece is the work of one scan: the windows that end in [First, Last].
+// Piece is the work of one scan.
 type Piece struct {
-	First, Last windows.Tick
-	Devices     []string // sorted; nil for all devices
-	Request     *Request // nil if marks have caused the piece
-	// These fields describe the request. More says that the request goes on after Last.
+	Ends    windows.Span // of the windows
+	Devices []string     // sorted; nil for all devices
+	Request *Request     // nil if marks have caused the piece
+	// These fields describe the request. More says that the request goes on after Ends.
 	DryRun, PresentTwins, More bool
 }
 
 // Long reports whether the piece should be split after [SlowPiece]. Each part of a short piece would read
 // almost as much as the whole piece.
 func (p Piece) Long(plan Plan) bool {
-	return p.Last-p.First > 2*max(windows.Hour, plan.Reach()) && p.severalWindows(plan)
+	return p.length() > 2*max(windows.Hour, plan.Reach()) && p.severalWindows(plan)
 }
 
-func (p Piece) severalWindows(plan Plan) bool { return plan.NextEnd(plan.NextEnd(p.First-1)) <= p.Last }
+func (p Piece) severalWindows(plan Plan) bool { return p.Ends.Has(plan.NextEnd(p.FirstEnd(plan))) }
+
+// FirstEnd returns the end of the piece's first window.
+func (p Piece) FirstEnd(plan Plan) windows.Tick { return plan.NextEnd(p.Ends.After) }
+
+// length returns the time from the first to the last instant of the piece's ends.
+func (p Piece) length() windows.Tick { return p.Ends.Last() - p.Ends.First() }
+
+// hasOwnResult reports whether the piece counts for a user's request. Marks and [Ledger.Rest] count as
+// automatic repairs.
+func (p Piece) hasOwnResult() bool { return p.Request != nil && p.Request.ID != "" }
 
 // size limits a piece. The cost of a range is unknown in advance, so the size follows the previous pieces.
 type size struct {
-	span    windows.Tick // 0 is a day
+	length  windows.Tick // 0 is a day
 	devices int          // 0 is no limit
 }
 
-// last returns the greatest Last of a piece that begins at first. Such a piece has at least one window.
-func (s size) last(plan Plan, first windows.Tick) windows.Tick {
-	return max(first+cmp.Or(s.span, windows.Day)-1, plan.NextEnd(first-1))
+// endsAfter returns the ends of the largest piece that begins after a time. Such a piece has at least one window.
+func (s size) endsAfter(plan Plan, after windows.Tick) windows.Span {
+	return windows.Span{After: after, Until: max(after+cmp.Or(s.length, windows.Day), plan.NextEnd(after))}
 }
 
 // shrink makes the next piece smaller than p, and reports whether that is possible.
 func (s *size) shrink(plan Plan, p Piece) bool {
 	switch {
 	case p.severalWindows(plan):
-		s.span = max((p.Last-p.First)/4, 1)
+		s.length = max(p.length()/4, 1)
 	case len(p.Devices) > 1:
-		*s = size{span: 1, devices: len(p.Devices) / 2}
+		*s = size{length: 1, devices: len(p.Devices) / 2}
 	default:
 		return false
 	}
@@ -60,8 +70,8 @@ func (s *size) shrink(plan Plan, p Piece) bool {
 
 // grow allows pieces that are twice as large as p.
 func (s *size) grow(plan Plan, p Piece) {
-	s.span = max(cmp.Or(s.span, windows.Day), 2*(plan.NextEnd(p.Last)-p.First))
-	s.devices = min(2*s.devices, maxRanges)
+	s.length = max(cmp.Or(s.length, windows.Day), 2*(plan.NextEnd(p.Ends.Last())-p.Ends.First()))
+	s.devices = min(2*s.devices, maxEntries)
 }
 
 func (l *Ledger) sizeOf(p Piece) *size {
@@ -75,35 +85,38 @@ func (l *Ledger) sizeOf(p Piece) *size {
 // Marks and requests take turns. The caller must end a piece before it asks for the next.
 func (l *Ledger) Next(plan Plan, closed windows.Tick, now time.Time) (Piece, bool) {
 	l.beginRound(plan, closed, now)
+
 	var ready []Piece
-	if len(l.Round) > 0 && l.Round[0].First <= closed {
+	if l.Round.hasClosed(closed) {
 		p := l.Round.oldest(plan, l.size)
-		p.Last = min(p.Last, closed)
+		p.Ends = p.Ends.Common(windows.UpTo(closed))
 		ready = append(ready, p)
 	}
 	for _, r := range l.unfinished() {
 		if r.due(plan, closed) {
-			last := min(r.size.last(plan, r.Done+1), r.Last, closed)
-			ready = append(ready, Piece{First: r.Done + 1, Last: last, Request: r, DryRun: r.DryRun, PresentTwins: r.PresentTwins, More: last < r.Last})
+			ready = append(ready, r.nextPiece(plan, closed))
 		}
 	}
 	if len(ready) == 0 {
 		return Piece{}, false
 	}
+
 	l.turn++
 	return ready[l.turn%len(ready)], true
 }
 
 // Count adds rows that a piece has written or compared to the piece's report.
-func (l *Ledger) Count(p Piece, rows pipelineapi.RepairResult) {
+func (l *Ledger) Count(p Piece, rows Result) {
 	total := &l.Result
-	if p.Request != nil && p.Request.ID != "" {
-		total = &p.Request.RepairResult
+	if p.hasOwnResult() {
+		total = &p.Request.Result
 	}
+
 	total.Added += rows.Added
 	total.Changed += rows.Changed
 	total.Withdrawn += rows.Withdrawn
 	total.Unchanged += rows.Unchanged
+
 	for _, k := range rows.Kept {
 		if total == &l.Result {
 			l.report(k)
@@ -118,11 +131,14 @@ func (l *Ledger) Finish(plan Plan, p Piece, took time.Duration, now time.Time) {
 	if took < quickPiece {
 		l.sizeOf(p).grow(plan, p)
 	}
+
 	if r := p.Request; r != nil {
-		r.Done, r.failures = p.Last, 0
+		r.Left.After = p.Ends.Last()
+		r.failures = 0
 		return
 	}
-	_, l.Round = l.Round.cut(plan, p.Last, p.Devices)
+
+	_, l.Round = l.Round.cut(plan, p.Ends.Last(), p.Devices)
 	l.Repairs++
 	l.Newest = now
 }
@@ -137,14 +153,16 @@ func (l *Ledger) Fail(plan Plan, p Piece, cause string) {
 	if r := p.Request; r != nil {
 		r.failures++
 		if r.failures >= maxFailures && r.State == pipelineapi.RepairRunning {
-			r.State, r.Cause = pipelineapi.RepairFailed, cause
+			r.fail(cause)
 		}
 		return
 	}
+
 	if p.Long(plan) {
 		l.Split(plan, p)
 	}
+
 	var failed Set
-	failed, l.Round = l.Round.cut(plan, p.Last, p.Devices)
+	failed, l.Round = l.Round.cut(plan, p.Ends.Last(), p.Devices)
 	l.Pending = l.Pending.with(plan, failed...)
 }

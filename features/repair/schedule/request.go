@@ -3,6 +3,7 @@ package schedule
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/device"
@@ -12,14 +13,22 @@ import (
 // A ledger has at most maxRequests, of which maxRunning may be running.
 const maxRequests, maxRunning = 10, 4
 
-// Request is a requested repair. The windows that end in (Done, Last] are left.
+// Request is a requested repair. [pipelineapi.Repair] describes the fields that users see.
 type Request struct {
-	pipelineapi.Repair
-	Done     windows.Tick `json:"done"`
-	Last     windows.Tick `json:"last"`
-	Findings Findings     `json:"findings,omitempty"`
+	ID string
+	pipelineapi.RepairRequest
+	Created time.Time
+	State   string
+	Cause   string
+	Result
+	OpenFrom time.Time
+	Findings Findings
+
+	// Left has the ends of the windows that are still to be repaired. Left.After is the request's progress,
+	// also if nothing is left.
+	Left windows.Span
 	// Slack is the time before From in which no window ends.
-	Slack windows.Tick `json:"slack,omitempty"`
+	Slack windows.Tick
 
 	size     size
 	failures int
@@ -27,28 +36,66 @@ type Request struct {
 	afterReports bool
 }
 
+// start sets the request to the beginning of its range.
 func (r *Request) start(plan Plan) {
-	to := windows.TickOf(r.To)
-	r.Done, r.Last, r.size = windows.TickOf(r.From), plan.NextEnd(to-1), size{}
-	r.Slack = 0
-	for step := min(plan.Reach(), r.Done); step > 0; step /= 2 {
-		for r.Slack+step <= r.Done && plan.NextEnd(r.Done-r.Slack-step) > r.Done {
-			r.Slack += step
+	from := windows.TickOf(r.From)
+	to := windows.Instant(windows.TickOf(r.To))
+	r.Left = windows.Span{After: from, Until: plan.NextEnd(to.After)}
+	if r.reachesPresent() { // it includes all windows that the past can affect
+		r.Left.Until = max(r.Left.Until, plan.Affected(to).Last())
+	}
+	r.Slack = slackBefore(plan, from)
+	r.size = size{}
+
+	// The rows that were written before an edit stay counted. All else is found again.
+	r.Unchanged = 0
+	r.Kept = nil
+	r.Findings = nil
+	r.afterReports = true
+	if r.DryRun {
+		r.Result = Result{}
+	}
+}
+
+// slackBefore returns the time since the last end by t. It searches, because a plan only knows the next end.
+func slackBefore(plan Plan, t windows.Tick) (slack windows.Tick) {
+	for step := min(plan.Reach(), t); step > 0; step /= 2 {
+		for slack+step <= t && plan.NextEnd(t-slack-step) > t {
+			slack += step
 		}
 	}
-	if !r.To.Before(r.Created) { // the range has no end, so it includes all windows that the past can affect
-		last := plan.Affected(windows.Instant(to)).Last()
-		r.Last = max(r.Last, last)
+	return slack
+}
+
+// reachesPresent reports whether the user has given the range no end.
+func (r *Request) reachesPresent() bool { return !r.To.Before(r.Created) }
+
+// Covered returns the ends whose rows the table has after a finished request, apart from the kept rows.
+func (r *Request) Covered() windows.Span {
+	ends := windows.Span{After: windows.TickOf(r.From) - r.Slack, Until: r.Left.After}
+	if r.reachesPresent() { // the running pipeline writes the later windows
+		ends.Until = windows.MaxTick
 	}
-	r.Unchanged, r.Kept, r.Findings, r.afterReports = 0, nil, nil, true
-	if r.DryRun {
-		r.RepairResult = pipelineapi.RepairResult{}
-	}
+	return ends
 }
 
 // due reports whether the next window of the request has closed.
 func (r *Request) due(plan Plan, closed windows.Tick) bool {
-	return r.Done < r.Last && min(plan.NextEnd(r.Done), r.Last) <= closed
+	return !r.Left.IsEmpty() && min(r.nextEnd(plan), r.Left.Last()) <= closed
+}
+
+// nextEnd returns the end of the first window that the request has not passed.
+func (r *Request) nextEnd(plan Plan) windows.Tick { return plan.NextEnd(r.Left.After) }
+
+// nextPiece requires that the request is due.
+func (r *Request) nextPiece(plan Plan, closed windows.Tick) Piece {
+	ends := r.size.endsAfter(plan, r.Left.After).Common(r.Left).Common(windows.UpTo(closed))
+	return Piece{Ends: ends, Request: r, DryRun: r.DryRun, PresentTwins: r.PresentTwins, More: !ends.Covers(r.Left)}
+}
+
+func (r *Request) fail(cause string) {
+	r.State = pipelineapi.RepairFailed
+	r.Cause = cause
 }
 
 // Running returns the requests for which a user may be waiting.
@@ -71,6 +118,7 @@ func (l *Ledger) Request(plan Plan, repair pipelineapi.Repair) error {
 	if len(l.Running()) >= maxRunning {
 		return fmt.Errorf("%d repairs of the pipeline are already running; wait for them, or cancel them%.0w", maxRunning, device.ErrArgument)
 	}
+
 	if len(l.Requests) >= maxRequests {
 		// Dry runs go first, because the status and the readers of a chain rely on the other requests.
 		oldest := slices.IndexFunc(l.Requests, func(r *Request) bool { return r.DryRun && r.State != pipelineapi.RepairRunning })
@@ -79,8 +127,8 @@ func (l *Ledger) Request(plan Plan, repair pipelineapi.Repair) error {
 		}
 		l.Requests = slices.Delete(l.Requests, oldest, oldest+1)
 	}
-	r := &Request{Repair: repair}
-	r.State = pipelineapi.RepairRunning
+
+	r := &Request{ID: repair.ID, RepairRequest: repair.RepairRequest, Created: repair.Created, State: pipelineapi.RepairRunning}
 	r.start(plan)
 	l.Requests = append(l.Requests, r)
 	return nil
@@ -101,18 +149,22 @@ func (l *Ledger) Cancel(id string) {
 // Conclude ends the requests that have no closed window left, and reports whether there were any. A request
 // waits for the windows that end by due, which should have closed. Later windows become part of Rest.
 func (l *Ledger) Conclude(plan Plan, due windows.Tick) (changed bool) {
-	if l.Rest != nil && l.Rest.Done >= l.Rest.Last {
-		l.Rest, changed = nil, true
+	if l.Rest != nil && l.Rest.Left.IsEmpty() {
+		l.Rest = nil
+		changed = true
 	}
+
 	for _, r := range l.Running() {
-		if r.Done < r.Last {
-			next := plan.NextEnd(r.Done)
-			if next <= min(due, windows.TickOf(r.Created)) {
+		if !r.Left.IsEmpty() {
+			next := r.nextEnd(plan)
+			if awaited := next <= min(due, windows.TickOf(r.Created)); awaited {
 				continue
 			}
 			r.OpenFrom = next.Time()
 		}
-		r.State, changed = pipelineapi.RepairDone, true
+
+		r.State = pipelineapi.RepairDone
+		changed = true
 		if !r.DryRun {
 			l.postpone(r)
 			l.replaceReports(r)
@@ -123,17 +175,19 @@ func (l *Ledger) Conclude(plan Plan, due windows.Tick) (changed bool) {
 
 // postpone adds what is left of a request to Rest.
 func (l *Ledger) postpone(r *Request) {
-	if r.Done >= r.Last {
+	if r.Left.IsEmpty() {
 		return
 	}
-	rest := &Request{Done: r.Done, Last: r.Last}
-	rest.RepairRequest, rest.Created = r.RepairRequest, r.Created
+
+	// After an edit, Rest starts again from its From, To and Created, so those must describe all of it.
+	rest := &Request{RepairRequest: r.RepairRequest, Created: r.Created, Left: r.Left}
 	if old := l.Rest; old != nil {
-		rest.Done = min(rest.Done, old.Done)
-		if old.Last > rest.Last {
-			rest.Last, rest.To, rest.Created = old.Last, old.To, old.Created
+		rest.Left = rest.Left.Join(old.Left)
+		if old.Left.Last() > r.Left.Last() {
+			rest.To = old.To
+			rest.Created = old.Created
 		}
 	}
-	rest.From = rest.Done.Time()
+	rest.From = rest.Left.After.Time()
 	l.Rest = rest
 }

@@ -8,15 +8,15 @@ import (
 )
 
 const (
-	maxRanges = 1024 // in one Set
-	// maxSeparate is how many ranges may get a scan each. More ranges share their scans, which then also
-	// cover the windows between the ranges.
+	maxEntries = 1024 // in one Set
+	// maxSeparate is how many entries may get a scan each. More entries share their scans, which then also
+	// cover the windows between the entries.
 	maxSeparate = 4
 )
 
 // Plan relates event times to the ends of a pipeline's windows.
 type Plan interface {
-	// Affected returns the first and last end of the windows that readings in [from, to] can change.
+	// Affected returns the ends of the windows that readings with some event times can change.
 	Affected(events windows.Span) windows.Span
 	// NextEnd returns the first end after t.
 	NextEnd(t windows.Tick) windows.Tick
@@ -24,67 +24,88 @@ type Plan interface {
 	Reach() windows.Tick
 }
 
-// Range stands for the windows that end in [First, Last].
-type Range struct {
-	Device string       `json:"device,omitempty"` // empty for all devices
-	First  windows.Tick `json:"first"`
-	Last   windows.Tick `json:"last"`
+// Entry stands for some windows of a device.
+type Entry struct {
+	Device string // empty for all devices
+	Ends   windows.Span
 }
 
-// Set is a list of ranges in the order of First. Its methods return new sets.
-type Set []Range
+// Set is a list of entries in the order of their first ends. Its methods return new sets.
+//
+// Unlike [windows.Spans], a Set keeps devices apart, is bounded, and joins spans that have no window between them.
+type Set []Entry
 
-// with returns a set of at most maxRanges that covers s and the added ranges.
-func (s Set) with(plan Plan, added ...Range) Set {
+func byFirstEnd(a, b Entry) int { return cmp.Compare(a.Ends.First(), b.Ends.First()) }
+
+// with returns a set of at most maxEntries that covers s and the added entries.
+func (s Set) with(plan Plan, added ...Entry) Set {
 	all := slices.Concat(s, added).joined(plan, 0)
-	if len(all) > maxRanges && len(all.devices()) > maxRanges/2 {
+
+	// Joining leaves an entry for each device, so it cannot make room among very many devices.
+	if len(all) > maxEntries && len(all.devices()) > maxEntries/2 {
 		for i := range all {
 			all[i].Device = ""
 		}
 		all = all.joined(plan, 0)
 	}
-	for gap := windows.Second; len(all) > maxRanges; gap *= 2 {
+
+	for gap := windows.Second; len(all) > maxEntries; gap *= 2 {
 		all = all.joined(plan, gap)
 	}
-	slices.SortStableFunc(all, func(a, b Range) int { return cmp.Compare(a.First, b.First) })
+
+	slices.SortStableFunc(all, byFirstEnd)
 	return all
 }
 
-// joined sorts s by device, and merges each device's ranges that are adjacent or at most gap apart.
+// joined sorts s by device, and merges each device's entries that are adjacent or at most gap apart.
 func (s Set) joined(plan Plan, gap windows.Tick) (out Set) {
-	slices.SortFunc(s, func(a, b Range) int { return cmp.Or(cmp.Compare(a.Device, b.Device), cmp.Compare(a.First, b.First)) })
-	for _, r := range s {
-		if i := len(out) - 1; i >= 0 && out[i].Device == r.Device && r.First-gap <= plan.NextEnd(out[i].Last) {
-			out[i].Last = max(out[i].Last, r.Last)
-		} else {
-			out = append(out, r)
+	slices.SortFunc(s, func(a, b Entry) int { return cmp.Or(cmp.Compare(a.Device, b.Device), byFirstEnd(a, b)) })
+
+	for _, e := range s {
+		if len(out) > 0 {
+			previous := &out[len(out)-1]
+			if previous.Device == e.Device && e.Ends.First()-gap <= plan.NextEnd(previous.Ends.Last()) {
+				previous.Ends = previous.Ends.Join(e.Ends)
+				continue
+			}
 		}
+		out = append(out, e)
 	}
 	return out
 }
 
-// devices returns the distinct values of Range.Device in order.
+// devices returns the distinct values of Entry.Device in order.
 func (s Set) devices() (ids []string) {
-	for _, r := range s {
-		ids = append(ids, r.Device)
+	for _, e := range s {
+		ids = append(ids, e.Device)
 	}
 	slices.Sort(ids)
 	return slices.Compact(ids)
+}
+
+// hasClosed reports whether any window of the set ends by closed.
+func (s Set) hasClosed(closed windows.Tick) bool { return len(s) > 0 && s[0].Ends.First() <= closed }
+
+// overlaps reports whether the set has any of some ends, for any device.
+func (s Set) overlaps(ends windows.Span) bool {
+	return slices.ContainsFunc(s, func(e Entry) bool { return e.Ends.Overlaps(ends) })
 }
 
 // cut separates the windows that end by last from all others. If the sorted list of devices is not nil,
 // cut takes only the windows of those devices.
 func (s Set) cut(plan Plan, last windows.Tick, devices []string) (taken, left Set) {
 	next := plan.NextEnd(last)
-	for _, r := range s {
-		_, listed := slices.BinarySearch(devices, r.Device)
-		if r.First > last || (devices != nil && !listed) {
-			left = append(left, r)
+	for _, e := range s {
+		_, listed := slices.BinarySearch(devices, e.Device)
+		otherDevice := devices != nil && !listed
+		if otherDevice || e.Ends.First() > last {
+			left = append(left, e)
 			continue
 		}
-		taken = append(taken, Range{r.Device, r.First, min(r.Last, last)})
-		if next <= r.Last {
-			left = append(left, Range{r.Device, next, r.Last})
+
+		taken = append(taken, Entry{Device: e.Device, Ends: e.Ends.Common(windows.UpTo(last))})
+		if later := windows.Between(next, e.Ends.Last()); !later.IsEmpty() {
+			left = append(left, Entry{Device: e.Device, Ends: later})
 		}
 	}
 	return taken, left.with(plan)
@@ -92,18 +113,22 @@ func (s Set) cut(plan Plan, last windows.Tick, devices []string) (taken, left Se
 
 // oldest returns the piece that begins with the oldest window of a set, which must not be empty.
 func (s Set) oldest(plan Plan, limit size) Piece {
-	p := Piece{First: s[0].First, Last: s[0].Last}
-	bound, n := limit.last(plan, p.First), 0
-	for _, r := range s {
-		separate := len(s) <= maxSeparate && r.First > plan.NextEnd(p.Last)
-		if separate || r.First > bound {
+	p := Piece{Ends: s[0].Ends}
+	allowed := limit.endsAfter(plan, p.Ends.After)
+
+	included := 0
+	for _, e := range s {
+		getsOwnScan := len(s) <= maxSeparate && e.Ends.First() > plan.NextEnd(p.Ends.Last())
+		if getsOwnScan || !allowed.Has(e.Ends.First()) {
 			break
 		}
-		p.Last = min(max(p.Last, r.Last), bound)
-		n++
+		p.Ends = p.Ends.Join(e.Ends).Common(allowed)
+		included++
 	}
-	if ids := s[:n].devices(); ids[0] != "" {
-		p.Devices = ids[:min(len(ids), cmp.Or(limit.devices, maxRanges))]
+
+	// An entry for all devices sorts first, and makes the piece one for all devices.
+	if ids := s[:included].devices(); ids[0] != "" {
+		p.Devices = ids[:min(len(ids), cmp.Or(limit.devices, maxEntries))]
 	}
 	return p
 }

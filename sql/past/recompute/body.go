@@ -46,8 +46,12 @@ func firstToken(json []byte) []byte {
 func closeFloats(a, b []byte) bool {
 	x, errX := strconv.ParseFloat(string(a), 64)
 	y, errY := strconv.ParseFloat(string(b), 64)
+	if errX != nil || errY != nil {
+		return false
+	}
+
 	integers := !bytes.ContainsAny(a, ".eE") && !bytes.ContainsAny(b, ".eE")
-	return errX == nil && errY == nil && !integers && math.Abs(x-y) <= rounding*max(math.Abs(x), math.Abs(y))
+	return !integers && math.Abs(x-y) <= rounding*max(math.Abs(x), math.Abs(y))
 }
 
 // appendWithdrawn appends a row in which all but the plain members are NULL.

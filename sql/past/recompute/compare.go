@@ -29,15 +29,48 @@ func (p *pair) add(w *row) {
 	case first == nil:
 		p.written = w
 	default:
-		p.partial, first.label.Version = true, max(first.label.Version, w.label.Version)
-		first.arrival, first.revision = max(first.arrival, w.arrival), max(first.revision, w.revision)
+		p.partial = true
+		first.label.Version = max(first.label.Version, w.label.Version)
+		first.arrival = max(first.arrival, w.arrival)
+		first.revision = max(first.revision, w.revision)
 	}
 }
 
-// agrees reports whether the written row needs no correction.
+// exists reports whether the table shows a row of the current query.
+func (p *pair) exists() bool {
+	return p.written != nil && !p.written.label.Withdrawn && !p.topic.isEarlier(&p.written.label)
+}
+
+// hasComplete reports whether the newest written version is complete, even if that version is withdrawn.
+func (p *pair) hasComplete() bool { return p.written != nil && !p.written.label.Incomplete }
+
+// agrees reports whether the table has a row that needs no correction.
 func (p *pair) agrees() bool {
-	a, b := p.computed, p.written
-	return a != nil && !p.partial && a.label.Incomplete == b.label.Incomplete && bytes.Equal(a.key, b.key) && equalBodies(a.body, b.body)
+	switch {
+	case !p.exists() || p.computed == nil:
+		return false
+	case p.partial: // one row must replace the parts
+		return false
+	case p.computed.label.Incomplete != p.written.label.Incomplete:
+		return false
+	}
+	return bytes.Equal(p.computed.key, p.written.key) && equalBodies(p.computed.body, p.written.body)
+}
+
+// isKeptBy reports whether an obstacle forbids repairing the row.
+func (p *pair) isKeptBy(o *obstacle) bool {
+	switch o.kind {
+	case missingInput:
+		return true
+	case earlierRow: // a new row would double the earlier row
+		return !p.exists()
+	case incompleteSource: // a complete row beats an incomplete row
+		return p.hasComplete()
+	case laterLoss: // the difference may be a lost reading that the written row has counted
+		return o.mayBeCountedIn(p.written) && !p.agrees()
+	case lostRows: // the row is written, but as incomplete
+	}
+	return false
 }
 
 // compareAll is step 5.
@@ -49,8 +82,10 @@ func (r *repair) compareAll() error {
 			if err := r.compare(&current); err != nil {
 				return err
 			}
-			identity, current = append(identity[:0], key...), pair{topic: r.topics[binary.BigEndian.Uint16(key)]}
+			identity = append(identity[:0], key...)
+			current = pair{topic: r.topics[binary.BigEndian.Uint16(key)]}
 		}
+
 		w, err := decodeRow(fields)
 		current.add(w)
 		return err
@@ -63,43 +98,55 @@ func (r *repair) compareAll() error {
 
 // compare emits the change that the rows of one identity need, unless an obstacle forbids the change.
 func (r *repair) compare(p *pair) error {
-	t, written := p.topic, p.written
-	exists := written != nil && !written.label.Withdrawn && !t.isEarlier(&written.label)
-	if !exists && p.computed == nil {
-		return nil
-	}
-	if !exists { // the row may exist under another identity
-		if err := r.survey(t); err != nil {
+	if !p.exists() {
+		if p.computed == nil {
+			return nil
+		}
+		// The row may exist under another identity.
+		if err := r.survey(p.topic); err != nil {
 			return err
 		}
 	}
-	label := &cmp.Or(p.computed, written).label
-	out := t.outputs[label.Branch]
-	id, hasComplete := r.deviceOf(out, label), written != nil && !written.label.Incomplete
-	incomplete := !hasComplete && out.obstacles.find(id, windows.Instant(label.End), (*obstacle).makesIncomplete) != nil
+
+	label := &cmp.Or(p.computed, p.written).label
+	out := p.topic.outputs[label.Branch]
+	id := r.deviceOf(out, label)
+	end := windows.Instant(label.End)
+
+	incomplete := !p.hasComplete() && out.obstacles.find(id, end, (*obstacle).makesIncomplete) != nil
 	if p.computed != nil {
 		p.computed.label.Incomplete = incomplete
 	}
-	agrees := exists && p.agrees()
-	found := out.obstacles.find(id, windows.Instant(label.End), func(o *obstacle) bool {
-		return o.kind == missingInput || (o.kind == earlierRow && !exists) || (o.kind == incompleteSource && hasComplete) ||
-			(!agrees && o.mayBeCountedIn(written))
-	})
-	switch {
-	case found != nil:
-		r.keep(found, windows.Instant(label.End), 1)
+
+	if found := out.obstacles.find(id, end, p.isKeptBy); found != nil {
+		r.keep(found, end, 1)
 		return nil
-	case agrees:
+	}
+	return r.correct(p, incomplete)
+}
+
+// correct emits the change that makes the table show the computed row, or no row if none was computed.
+func (r *repair) correct(p *pair, incomplete bool) error {
+	written := p.written
+	switch {
+	case p.agrees():
 		r.outcome.Unchanged++
 		return nil
-	case p.computed == nil: // a withdrawn row of the source is not read, so it causes no obstacle
-		return r.withdraw(t, written, incomplete || (written.label.Repaired && written.label.Incomplete))
-	case exists:
-		return r.write(Changed, t, p.computed, written)
-	case written != nil && !written.label.Withdrawn: // step 4 has withdrawn the row since it was read
+
+	case p.computed == nil:
+		// A withdrawn row of the source is not read, so it causes no obstacle even if it is incomplete.
+		wasIncomplete := written.label.Repaired && written.label.Incomplete
+		return r.withdraw(p.topic, written, incomplete || wasIncomplete)
+
+	case p.exists():
+		return r.write(Changed, p.topic, p.computed, written)
+	}
+
+	// An earlier row had the same identity. Step 4 has withdrawn that row since it was read, which took a version.
+	if written != nil && !written.label.Withdrawn {
 		written.label.Version, written.revision = r.after(written)
 	}
-	return r.write(Added, t, p.computed, written)
+	return r.write(Added, p.topic, p.computed, written)
 }
 
 // after returns the version and the revision that follow those of a row, which may be nil.
@@ -108,6 +155,7 @@ func (r *repair) after(replaced *row) (version uint64, revision int64) {
 	if replaced == nil {
 		return version, 1
 	}
+
 	// Only another producer can have used up the versions. Of two equal versions, the later record wins.
 	return min(max(version, replaced.label.Version+1), rowid.MaxVersion), replaced.revision + 1
 }
@@ -122,9 +170,14 @@ func (r *repair) withdraw(t *topic, written *row, incomplete bool) error {
 // write emits a row as the version after replaced, which may be nil.
 func (r *repair) write(effect Effect, t *topic, w, replaced *row) error {
 	version, revision := r.after(replaced)
-	label, kind := w.label, "update"
-	label.Version, label.Revision, label.Part = version, 0, 0
-	label.Repaired, label.Rewritten = true, false
+	label := w.label
+	label.Version = version
+	label.Revision = 0
+	label.Part = 0
+	label.Repaired = true
+	label.Rewritten = false
+
+	kind := "update"
 	switch effect {
 	case Added:
 		r.outcome.Added++
@@ -132,8 +185,10 @@ func (r *repair) write(effect Effect, t *topic, w, replaced *row) error {
 		r.outcome.Changed++
 	case Withdrawn:
 		r.outcome.Withdrawn++
-		label.Withdrawn, kind = true, "delete"
+		label.Withdrawn = true
+		kind = "delete"
 	}
+
 	headers := []logrecord.Header{
 		{Key: kindHeader, Value: []byte(kind)},
 		{Key: revisionHeader, Value: strconv.AppendInt(nil, revision, 10)},

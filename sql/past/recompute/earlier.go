@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/persistence/history/table"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/reasons"
 	"github.com/gemello/gemello/windows/rowid"
 	"github.com/gemello/gemello/windows/rowid/newest"
 )
@@ -22,22 +23,17 @@ import (
 // meet, such as the days of two time zones. The piece then leaves an overlap at its edge, which the next piece
 // removes. At the edge of the request, the overlap is reported.
 
-// The reasons why earlier rows keep rows from being repaired.
-const (
-	withoutLabel = "the topic has rows of that time without an identity, such as those of an earlier release or another producer, and new rows would double them; write to a new topic, and repair the range"
-	looseRows    = "an earlier query has written several rows for each group and window, and new rows would double them"
-	otherShape   = "an earlier query has written them with another window or grouping; 'gemello pipeline repair' replaces such rows"
-	formerName   = "a deleted pipeline has written those rows, and new rows would double them; use the name of that pipeline, or write to a new topic"
-	stillOpen    = "a window that would replace them is still open"
-	overlapping  = "they have the windows of an earlier query, and overlap the new rows at the edge of the range; repair a longer range"
-)
-
 // maxGrowth is how often a piece grows in search of common edges.
 const maxGrowth = 4
 
 // isEarlier reports whether the current query cannot have written a row of the pipeline.
 func (t *topic) isEarlier(label *rowid.Label) bool {
-	return label == nil || label.Loose || int(label.Branch) >= len(t.outputs) || label.Shape != t.outputs[label.Branch].common.Shape
+	return !t.hasIdentity(label) || label.Shape != t.outputs[label.Branch].common.Shape
+}
+
+// hasIdentity reports whether a label, which may be nil, identifies one row of a current branch.
+func (t *topic) hasIdentity(label *rowid.Label) bool {
+	return label != nil && !label.Loose && int(label.Branch) < len(t.outputs)
 }
 
 // successors returns the ends of the output's windows that take the place of a row's window. A hopping window
@@ -47,7 +43,9 @@ func (out *output) successors(label *rowid.Label) windows.Span {
 	if last == label.End && out.grid.Start(last) == label.Start {
 		return windows.Instant(last)
 	}
-	return windows.Between(min(out.grid.EndFrom(label.Start+1), last), last)
+
+	window := windows.Span{After: label.Start, Until: label.End}
+	return windows.Between(min(out.grid.EndFrom(window.First()), last), last)
 }
 
 // succeeds reports whether some ends include a successor of a row.
@@ -64,30 +62,38 @@ func (r *repair) eachEarlier(t *topic, ends windows.Span, visit func(*history.Ro
 	read := ends
 	lastEnds := map[uint32]windows.Tick{} // of the branches that have shown no row from their last end on
 	for _, out := range t.outputs {
-		read.After = min(read.After, out.grid.PreviousEnd(out.grid.EndFrom(ends.First())))
-		lastEnds[out.common.Branch] = out.grid.PreviousEnd(out.grid.EndFrom(ends.End()))
+		read.After = min(read.After, out.endBefore(ends.First()))
+		lastEnds[out.common.Branch] = out.endBefore(ends.End())
 	}
 	unlabeled := history.Filter{From: (read.First() - r.definition.Early).Millis(), To: math.MaxInt64}
+
 	// A longer window ends after the range. The next row of each branch tells whether there is such a window.
 	for _, beyond := range []windows.Tick{0, 25 * windows.Hour, 32 * windows.Day, 367 * windows.Day} {
 		if beyond > 0 {
 			read = windows.Span{After: read.Until, Until: ends.Until + beyond}
 			unlabeled = history.Filter{}
 		}
+
 		if len(t.outputs) == 1 { // a summary usually saves reading the rows of all devices
-			all, err := table.Summarize(r.ctx, r.o.Past.Reader, t.name, unlabeled, periodOf(read))
+			all, err := table.Summarize(r.ctx, r.o.Past.Reader, t.name, unlabeled, wholeMillis(read))
+			if err != nil {
+				return err
+			}
+
 			onlyCurrent := all.Unlabeled == 0 && all.Origin == newest.OriginOf(&t.outputs[0].common)
 			switch {
-			case err != nil:
-				return err
-			case all.Records() == 0, onlyCurrent && beyond == 0 && r.withdraws(): // see cutShort
+			case all.Records() == 0:
 				continue
-			case onlyCurrent && beyond == 0 && all.HasWindows(periodOf(windows.Between(lastEnds[0], read.Last()))):
+			case !onlyCurrent: // the rows must be read
+			case beyond == 0 && r.withdraws(): // the rows prove nothing about longer windows: see cutShort
+				continue
+			case beyond == 0 && all.HasWindows(wholeMillis(windows.Between(lastEnds[0], read.Last()))): // the last window has current rows
 				return nil
-			case onlyCurrent && all.LastEnd > ends.Last().Millis() && all.LastEnd <= read.Last().Millis():
+			case all.LastEnd > ends.Last().Millis() && all.LastEnd <= read.Last().Millis(): // the next rows are current
 				return nil
 			}
 		}
+
 		err := r.eachWritten(t, unlabeled, read, func(record *history.Row, label *rowid.Label) error {
 			if label == nil {
 				return visit(record, nil)
@@ -95,11 +101,13 @@ func (r *repair) eachEarlier(t *topic, ends windows.Span, visit func(*history.Ro
 			if label.Writer != t.outputs[0].common.Writer {
 				return nil
 			}
+
 			// A repair that was cut short has written only some successors.
 			cutShort := r.withdraws() && label.Repaired && label.End <= ends.Last()
 			if label.End >= lastEnds[label.Branch] && !cutShort {
 				delete(lastEnds, label.Branch)
 			}
+
 			if t.isEarlier(label) && t.succeeds(label, ends) {
 				return visit(record, label)
 			}
@@ -120,14 +128,18 @@ func (r *repair) grow() error {
 	if !r.withdraws() {
 		return nil
 	}
+
 	ends := r.ends
 	for round := range maxGrowth {
 		grown, err := r.withSuccessors(ends)
 		if err != nil || grown == ends {
-			r.ends, r.owned = ends, ends
+			r.ends = ends
+			r.owned = ends
 			return err
 		}
-		if ends = grown; round == 0 {
+
+		ends = grown
+		if round == 0 { // if the edges never meet, the piece still needs the successors of its own rows
 			r.ends = grown
 		}
 	}
@@ -155,7 +167,8 @@ func (r *repair) withSuccessors(ends windows.Span) (windows.Span, error) {
 			r.devices = map[string]bool{}
 		}
 	}
-	grown.Until = min(grown.Until, max(r.piece.Closed, r.piece.LastEnd))
+
+	grown.Until = min(grown.Until, max(r.piece.Closed, r.piece.Ends.Last()))
 	return grown, nil
 }
 
@@ -166,8 +179,9 @@ func (r *repair) survey(t *topic) error {
 		return nil
 	}
 	t.surveyed = true
+
 	return r.eachEarlier(t, r.ends, func(record *history.Row, label *rowid.Label) error {
-		o := obstacle{cause: cause{kind: earlierRow, reason: otherShape}}
+		o := obstacle{cause: causeOf(earlierRow, reasons.OtherShape)}
 		switch {
 		case label == nil:
 			r.noteUnlabeled(t, record)
@@ -175,14 +189,19 @@ func (r *repair) survey(t *topic) error {
 		case label.Withdrawn:
 			return nil
 		case label.Loose:
-			o.reason = looseRows
+			o.reason.Code = reasons.LooseRows
 		case r.withdraws():
 			found := r.obstacleTo(t, new(writtenRow(record, label)))
-			if found == nil || found.kind == earlierRow || !t.succeeds(label, r.owned) {
+			if found == nil || !t.succeeds(label, r.owned) { // step 4 withdraws the row, or leaves an overlap
 				return nil
 			}
-			o.reason, o.device = found.reason, r.deviceOfEarlier(t, label)
+			if found.kind == earlierRow { // such obstacles must not spread from row to row
+				return nil
+			}
+			o.reason = found.reason
+			o.device = r.deviceOfEarlier(t, label)
 		}
+
 		for _, out := range t.outputs {
 			o.ends = out.successors(label)
 			out.add(o, r.ends)
@@ -201,7 +220,7 @@ func (r *repair) noteUnlabeled(t *topic, record *history.Row) {
 		} else if r.isStray(record) {
 			continue
 		}
-		out.add(obstacle{cause: cause{kind: earlierRow, reason: withoutLabel}, ends: windows.Between(r.ends.First(), last)}, r.ends)
+		out.add(obstacle{cause: causeOf(earlierRow, reasons.UnlabeledRows), ends: windows.Between(r.ends.First(), last)}, r.ends)
 	}
 }
 
@@ -209,7 +228,7 @@ func (r *repair) noteUnlabeled(t *topic, record *history.Row) {
 func (r *repair) noteOtherWriter(out *output, label *rowid.Label) {
 	deleted := r.o.Writers != nil && !r.o.Writers[label.Writer]
 	if deleted && label.Shape == out.common.Shape && !label.Withdrawn {
-		out.add(obstacle{cause: cause{kind: earlierRow, reason: formerName}, ends: windows.Instant(label.End), device: r.deviceOf(out, label)}, r.ends)
+		out.add(obstacle{cause: causeOf(earlierRow, reasons.DeletedWriter), ends: windows.Instant(label.End), device: r.deviceOf(out, label)}, r.ends)
 	}
 }
 
@@ -217,7 +236,9 @@ func (r *repair) noteOtherWriter(out *output, label *rowid.Label) {
 // Rows are JSON objects, and every node that can run Rules6 labels them.
 func (r *repair) isStray(record *history.Row) bool {
 	labelsAll := r.o.Stamp > 0 && r.definition.Rules.OrNewest() >= windows.Rules6
-	return !bytes.HasPrefix(record.Body, []byte("{")) || (labelsAll && record.Time > int64(r.o.Stamp/1000))
+	duringRun := record.Time > int64(r.o.Stamp/1000)
+	isObject := bytes.HasPrefix(record.Body, []byte("{"))
+	return !isObject || (labelsAll && duringRun)
 }
 
 // deviceOfEarlier returns the only value in the group of an earlier row that is known as a device, or "".
@@ -239,14 +260,26 @@ func (r *repair) deviceOfEarlier(t *topic, label *rowid.Label) (device string) {
 // obstacleTo returns what keeps a successor of an earlier row from being added, or nil.
 func (r *repair) obstacleTo(t *topic, earlier *row) *obstacle {
 	forbids := func(o *obstacle) bool {
-		return o.kind == missingInput || o.kind == incompleteSource || (o.kind == lostRows && earlier.label.Incomplete) || o.mayBeCountedIn(earlier)
+		switch o.kind {
+		case missingInput, incompleteSource: // the successors would count less than the earlier row
+			return true
+		case lostRows: // a sink may still have a complete version of the earlier row
+			return earlier.label.Incomplete
+		case laterLoss: // the successors would lack a reading that the earlier row may have counted
+			return o.mayBeCountedIn(earlier)
+		case earlierRow: // counts only if nothing else does
+		}
+		return false
 	}
+
 	var indirect *obstacle
 	for _, out := range t.outputs {
-		ends, device := out.successors(&earlier.label), ""
+		ends := out.successors(&earlier.label)
 		if ends.Last() > r.ends.Last() {
-			return &obstacle{cause: cause{reason: stillOpen}}
+			return &obstacle{cause: causeOf(missingInput, reasons.OpenSuccessor)}
 		}
+
+		device := ""
 		if out.deviceKey >= 0 {
 			device = r.deviceOfEarlier(t, &earlier.label)
 		}
@@ -267,15 +300,18 @@ func (r *repair) withdrawEarlier() error {
 		if err := r.survey(t); err != nil {
 			return err
 		}
+
 		err := r.eachEarlier(t, r.ends, func(record *history.Row, label *rowid.Label) error {
 			if label == nil || label.Loose || label.Withdrawn {
 				return nil
 			}
+
 			earlier := writtenRow(record, label)
 			switch found := r.obstacleTo(t, &earlier); {
 			case !t.succeeds(label, r.owned):
-				if !r.piece.More || label.End < r.owned.First() {
-					r.keep(&obstacle{cause: cause{reason: overlapping}}, windows.Instant(label.End), 1)
+				leftToNextPiece := r.piece.More && label.End >= r.owned.First()
+				if !leftToNextPiece {
+					r.keep(&obstacle{cause: causeOf(earlierRow, reasons.OverlapAtEdge)}, windows.Instant(label.End), 1)
 				}
 			case found != nil:
 				r.keep(found, windows.Instant(label.End), 1)

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/rowid"
 )
 
@@ -88,7 +89,7 @@ func TestARequestReplacesWholeWindowsOfAnotherShape(t *testing.T) {
 		{byHour, byDay, requested(40, 50), "+1 ~0 -24 =0", 50},
 		{"TumblingWindow(hour, 2)", "TumblingWindow(hour, 3)", requested(9, 9), "+2 ~0 -3 =0", 12},
 		{"site, HoppingWindow(hour, 3, 1)", "HoppingWindow(hour, 3, 1)", requested(9, 10), "+2 ~0 -2 =0", 10},
-		{byDay, byHour, Piece{FirstEnd: hour(30), LastEnd: hour(31), Requested: true}, "+0 ~0 -0 =0, kept 8 in 25..48", 31},
+		{byDay, byHour, Piece{Ends: windows.Between(hour(30), hour(31)), Requested: true}, "+0 ~0 -0 =0, kept 8 in 25..48", 31},
 		{byHour, "TumblingWindow(hour, 1, 'Asia/Kolkata')", requested(30, 31), "+3 ~0 -2 =0, kept 2 in 29..32", 31},
 	} {
 		r := started(t, sums(c.earlier), hourly(72, "a"))
@@ -107,13 +108,13 @@ func TestPiecesLeaveNoRowOfAnotherShape(t *testing.T) {
 		for _, earlier := range shapes {
 			r := started(t, sums(earlier), readings)
 			p := r.compile(sums(current))
-			for piece := requested(0, 17); piece.FirstEnd < hour(160); {
+			for piece := requested(0, 17); piece.Ends.First() < hour(160); {
 				piece.More = true
 				o := r.run(p, piece)
 				if len(o.Kept) > 0 {
 					t.Errorf("from %s to %s: %+v", earlier, current, o.Kept)
 				}
-				piece.FirstEnd, piece.LastEnd = o.LastEnd+1, o.LastEnd+hour(17)-t0
+				piece.Ends = windows.Span{After: o.LastEnd, Until: o.LastEnd + hour(17) - t0}
 			}
 			r.expectTable("from "+earlier+" to "+current, want)
 		}

@@ -8,23 +8,24 @@ import (
 	"github.com/gemello/gemello/sql/logrecord"
 	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/reasons"
 	"github.com/gemello/gemello/windows/remark"
 )
 
 // Piece names the rows that one run repairs.
 type Piece struct {
-	// FirstEnd and LastEnd limit the ends of the rows' windows. Both are included, and need not be ends themselves.
+	// Ends has the ends of the rows' windows. Its bounds need not be ends themselves.
 	// The live pipeline must have closed those windows.
-	FirstEnd, LastEnd windows.Tick
+	Ends windows.Span
 	// Devices is nil for all devices. It has no effect unless [sql.RepairPlan.PerDevice] is set.
 	Devices []string
 
 	// Requested says that a user has asked for the repair. A piece for all devices then withdraws the rows of
 	// earlier windows or groupings, and grows to cover their windows. The following fields serve that case.
 	Requested bool
-	// Closed is the last end up to which the piece may grow; 0: LastEnd.
+	// Closed is the last end up to which the piece may grow; 0: the last of Ends.
 	Closed windows.Tick
-	// More says that the request goes on after LastEnd.
+	// More says that the request goes on after Ends.
 	More bool
 }
 
@@ -48,9 +49,6 @@ type Options struct {
 	// Writers has the rowid.Label.Writer of each pipeline that exists. If it is nil, no pipeline counts as deleted.
 	Writers map[uint32]bool
 }
-
-// NeedsReread begins the reason for kept rows that a reread can correct.
-const NeedsReread = "older readings lack a field that the query reads"
 
 // ErrTooLarge is wrapped by the error of a piece that needs too much memory or disk. A piece with fewer
 // windows or devices may succeed.
@@ -81,7 +79,7 @@ type Outcome struct {
 	// Kept has one entry for each reason why rows were not repaired.
 	Kept     []Kept
 	Outdated []Kept // the windows of each device that wait for a reread
-	// LastEnd is [Piece.LastEnd], or later if the piece has grown. A request continues after it.
+	// LastEnd is the last of [Piece.Ends], or later if the piece has grown. A request continues after it.
 	LastEnd windows.Tick
 	// Records is how many records of the sources were read.
 	Records int64
@@ -91,11 +89,11 @@ type Outcome struct {
 
 // Kept describes rows that stay as they are, or stay absent, although they may be wrong.
 type Kept struct {
-	// Reason can follow "the rows were not repaired, because".
-	Reason string
+	// Reason names no device, so that all devices share one entry.
+	Reason reasons.Reason
 	// Rows is 0 if neither the table nor the remaining input has a row in the range.
-	Rows              int64
-	FirstEnd, LastEnd windows.Tick
+	Rows int64
+	Ends windows.Span
 	// Device is empty unless the reason concerns only one device.
 	Device string
 }

@@ -112,8 +112,7 @@ func checkAgainstCore(t *testing.T, random *rand.Rand, query string) {
 		if isLate(m) {
 			r.store(m)
 			ends := p.Plan.Affected(windows.Instant(m.at))
-			first, last := ends.First(), ends.Last()
-			r.run(p, Piece{FirstEnd: first, LastEnd: last, Devices: []string{m.device}})
+			r.run(p, Piece{Ends: ends, Devices: []string{m.device}})
 		}
 	}
 	r.expectTable("after the late readings", want)
@@ -130,7 +129,7 @@ func checkAgainstCore(t *testing.T, random *rand.Rand, query string) {
 		if last > hour(200) {
 			last = hour(1000)
 		}
-		next = fresh.run(p, Piece{FirstEnd: next, LastEnd: last + windows.Tick(random.IntN(2)), Requested: true}).LastEnd + 1
+		next = fresh.run(p, Piece{Ends: windows.Between(next, last+windows.Tick(random.IntN(2))), Requested: true}).LastEnd + 1
 	}
 	fresh.expectTable("after a fill in pieces", want)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/reasons"
 	"github.com/gemello/gemello/windows/rowid"
 )
 
@@ -22,7 +23,7 @@ func TestAChainIsRepairedWhereItsSourceWasRefilled(t *testing.T) {
 		"+3 ~0 -0 =0":                   {{Began: after, Ends: ends(0, 30)}, {Began: after, Ends: ends(30, 72)}},
 	} {
 		r := started(t, sums(byHour), hourly(72, "a"))
-		r.Losses["output"] = []history.Loss{{Arrived: windows.SpanOfMillis(0, hour(100).Millis()), Reason: history.LostWithTopic}}
+		r.Losses["output"] = []history.Loss{{Arrived: windows.SpanOfMillis(0, hour(100).Millis()), Reason: reasons.LostWithTopic}}
 		r.o.Refills = map[string][]Refill{"output": refills}
 		r.expect(reader, hours(24, 72), want)
 	}
@@ -31,7 +32,7 @@ func TestAChainIsRepairedWhereItsSourceWasRefilled(t *testing.T) {
 func TestAChainIsRefilledAsIncompleteAfterADeletion(t *testing.T) {
 	reader := define("SELECT SUM(v) AS v INTO daily FROM output TIMESTAMP BY t GROUP BY " + byDay)
 	r := started(t, sums(byHour), hourly(72, "a"))
-	r.Losses["output"] = []history.Loss{{Arrived: windows.SpanOfMillis(0, hour(100).Millis()), Reason: history.LostWithTopic}}
+	r.Losses["output"] = []history.Loss{{Arrived: windows.SpanOfMillis(0, hour(100).Millis()), Reason: reasons.LostWithTopic}}
 	r.o.Refills = map[string][]Refill{"output": {{
 		Began: hour(101).Time(), Ends: windows.Between(hour(0), hour(72)), Partial: []windows.Span{windows.Between(hour(1), hour(30))},
 	}}}
@@ -93,7 +94,10 @@ func TestRowsBeforeAGapStayIncompleteThroughAChain(t *testing.T) {
 func TestAHoleKeepsOnlyItsRowsUntilItIsRefilled(t *testing.T) {
 	reader := define("SELECT deviceId, SUM(v) AS v INTO daily FROM output TIMESTAMP BY t GROUP BY deviceId, " + byDay)
 	r := started(t, sums(byHour), hourly(72, "a"))
-	r.o.Holes = []Hole{{"output", hour(30), hour(31), hour(100).Millis()}, {"other", hour(0), hour(72), hour(100).Millis()}}
+	r.o.Holes = []Hole{
+		{Topic: "output", Rows: windows.Between(hour(30), hour(31)), Since: hour(100).Millis()},
+		{Topic: "other", Rows: windows.Between(hour(0), hour(72)), Since: hour(100).Millis()},
+	}
 	r.expect(reader, hours(24, 72), "+2 ~0 -0 =0, kept 1 in 48..48")
 	r.o.Refills = map[string][]Refill{"output": {{Began: hour(101).Time(), Ends: windows.Between(hour(30), hour(31))}}}
 	r.expect(reader, hours(24, 72), "+1 ~0 -0 =2")

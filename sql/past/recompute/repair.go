@@ -80,19 +80,23 @@ func (p *Pipeline) Run(ctx context.Context, piece Piece, o Options, emit func(Ch
 	} else {
 		piece.Devices = nil
 	}
+
 	// The sorter needs an eighth of the memory, and the obstacles and devices need less.
-	o.Past.MaxMemory, o.Past.MaxDisk = cmp.Or(o.Past.MaxMemory, past.DefaultMaxMemory)/5*4, cmp.Or(o.Past.MaxDisk, past.DefaultMaxDisk)/2
-	ends := windows.Between(piece.FirstEnd, piece.LastEnd)
-	r := &repair{Pipeline: p, ctx: ctx, piece: piece, o: o, emit: emit, ends: ends, owned: ends, sorter: past.NewFieldSorter(ctx, o.Past)}
+	o.Past.MaxMemory = cmp.Or(o.Past.MaxMemory, past.DefaultMaxMemory) / 5 * 4
+	o.Past.MaxDisk = cmp.Or(o.Past.MaxDisk, past.DefaultMaxDisk) / 2
+
+	r := &repair{Pipeline: p, ctx: ctx, piece: piece, o: o, emit: emit, ends: piece.Ends, owned: piece.Ends, sorter: past.NewFieldSorter(ctx, o.Past)}
 	defer func() { err = cmp.Or(err, r.sorter.Close()) }()
 	for _, q := range p.Plan.Outputs {
 		r.addOutput(q)
 	}
+
 	for _, step := range []func() error{r.grow, r.compute, r.readWritten, r.withdrawEarlier, r.compareAll} {
 		if err := step(); err != nil {
 			return r.outcome, markTooLarge(err)
 		}
 	}
+
 	r.reportUnmet()
 	r.outcome.LastEnd = r.owned.Last()
 	return r.outcome, nil
@@ -114,12 +118,14 @@ func (r *repair) addOutput(q *sql.Query) {
 		at = len(r.topics)
 		r.topics = append(r.topics, &topic{name: q.Into, number: at})
 	}
+
 	labeler := sql.NewLabeler(r.definition.Name, r.past.Queries, slices.Index(r.past.Queries, q))
 	out := &output{
 		query: q, topic: r.topics[at], leaves: sql.Leaves(q.Parts()), grid: q.Grid(), deviceKey: q.DeviceKey(), labeler: labeler, common: labeler.Common(),
 		obstacles: obstacles{byDevice: map[string][]obstacle{}, maxDevices: r.maxDevices() / len(r.Plan.Outputs)},
 	}
-	r.outputs, out.topic.outputs = append(r.outputs, out), append(out.topic.outputs, out)
+	r.outputs = append(r.outputs, out)
+	out.topic.outputs = append(out.topic.outputs, out)
 }
 
 // maxDevices is how many devices a run can tell apart where rows are kept. Beyond that, it keeps more rows.
@@ -134,6 +140,7 @@ func (r *repair) compute() error {
 			}
 		}
 	}
+
 	stats, err := r.past.Replay(r.ctx, r.o.Past, past.Replay{
 		Ends: r.ends, Devices: r.piece.Devices, Twins: r.o.Twins, Followed: r.o.Followed, Index: r.o.Index,
 		Row: r.addComputed, Doubt: r.noteDoubt, Loss: r.noteLoss, Remarks: &r.outcome.Remarks,

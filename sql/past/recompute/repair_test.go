@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/reasons"
 	"github.com/gemello/gemello/windows/remark"
 	"github.com/gemello/gemello/windows/rowid"
 )
@@ -51,7 +52,7 @@ func TestIncompleteAndPartialRowsAreReplaced(t *testing.T) {
 }
 
 func lost(from, to float64, id string) history.Loss {
-	return history.Loss{Arrived: windows.SpanOfMillis(hour(from).Millis(), hour(to).Millis()), Device: id, Reason: history.LostInGap}
+	return history.Loss{Arrived: windows.SpanOfMillis(hour(from).Millis(), hour(to).Millis()), Device: id, Reason: reasons.LostInGap}
 }
 
 func TestRowsWithLostInputAreKept(t *testing.T) {
@@ -187,7 +188,7 @@ func TestADamagedFileWithdrawsNoRows(t *testing.T) {
 	if _, err := r.compile(d).Run(t.Context(), hours(1, 96), r.o, r.commit); !errors.Is(err, r.Damaged[1]) {
 		t.Errorf("without a known loss, the repair gives %q and the error %v", r.changes, err)
 	}
-	loss.Reason = history.LostFile
+	loss.Reason = reasons.LostFile
 	r.Losses[history.Devices] = []history.Loss{loss}
 	r.expect(d, hours(1, 96), "+0 ~0 -0 =2, kept 2 in 72..96")
 }

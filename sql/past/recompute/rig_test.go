@@ -203,7 +203,7 @@ func (r *rig) expect(d pipeline.Definition, piece Piece, want string) Outcome {
 	o := r.run(r.compile(d), piece)
 	got := fmt.Sprintf("+%d ~%d -%d =%d", o.Added, o.Changed, o.Withdrawn, o.Unchanged)
 	for _, k := range o.Kept {
-		got += strings.TrimRight(fmt.Sprintf(", kept %d in %d..%d %s", k.Rows, (k.FirstEnd-t0)/windows.Hour, (k.LastEnd-t0)/windows.Hour, k.Device), " ")
+		got += strings.TrimRight(fmt.Sprintf(", kept %d in %d..%d %s", k.Rows, (k.Ends.First()-t0)/windows.Hour, (k.Ends.Last()-t0)/windows.Hour, k.Device), " ")
 	}
 	if got != want {
 		r.t.Errorf("got %s, want %s\n%+v\n%s", got, want, o.Kept, strings.Join(r.changes, "\n"))
@@ -212,11 +212,11 @@ func (r *rig) expect(d pipeline.Definition, piece Piece, want string) Outcome {
 }
 
 func hours(first, last float64, devices ...string) Piece {
-	return Piece{FirstEnd: hour(first), LastEnd: hour(last), Devices: devices}
+	return Piece{Ends: windows.Between(hour(first), hour(last)), Devices: devices}
 }
 
 func requested(first, last float64) Piece {
-	return Piece{FirstEnd: hour(first), LastEnd: hour(last), Requested: true, Closed: hour(200)}
+	return Piece{Ends: windows.Between(hour(first), hour(last)), Requested: true, Closed: hour(200)}
 }
 
 // table returns the newest rows of all topics, with their keys and the labels without versions.

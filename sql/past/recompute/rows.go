@@ -30,6 +30,7 @@ func writtenRow(record *history.Row, label *rowid.Label) row {
 		w.revision = int64(label.Revision)
 		return w
 	}
+
 	for name, value := range history.EachProperty(record.Properties) {
 		if name == revisionHeader {
 			w.revision, _ = strconv.ParseInt(value, 10, 32) // the label's version decides anyway
@@ -41,7 +42,9 @@ func writtenRow(record *history.Row, label *rowid.Label) row {
 // sort adds a row to the sorter. The key of the entry is the topic's number and the identity.
 func (r *repair) sort(t *topic, w *row) error {
 	r.identity = w.label.AppendIdentity(binary.BigEndian.AppendUint16(r.identity[:0], uint16(t.number)))
-	r.header, r.numbers = w.label.Append(r.header[:0], w.key), r.numbers[:0]
+	r.header = w.label.Append(r.header[:0], w.key)
+
+	r.numbers = r.numbers[:0]
 	if w.written {
 		r.numbers = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(r.numbers, uint64(w.arrival)), uint64(w.revision))
 	}
@@ -52,20 +55,24 @@ func (r *repair) sort(t *topic, w *row) error {
 func decodeRow(fields [][]byte) (*row, error) {
 	w := &row{key: slices.Clone(fields[1]), body: slices.Clone(fields[2])}
 	if numbers := fields[3]; len(numbers) > 0 {
-		w.written, w.arrival, w.revision = true, int64(binary.BigEndian.Uint64(numbers)), int64(binary.BigEndian.Uint64(numbers[8:]))
+		w.written = true
+		w.arrival = int64(binary.BigEndian.Uint64(numbers))
+		w.revision = int64(binary.BigEndian.Uint64(numbers[8:]))
 	}
 	return w, w.label.Parse(fields[0], w.key)
 }
 
 // addComputed takes the row of an output that env shows.
 func (r *repair) addComputed(q *sql.Query, env *sql.Env) error {
-	r.key, r.body = q.AppendRowKey(r.key[:0], env), q.AppendRow(r.body[:0], env)
+	r.key = q.AppendRowKey(r.key[:0], env)
+	r.body = q.AppendRow(r.body[:0], env)
 	if len(r.key)+len(r.body) > execution.MaxRow {
 		env.Errors = append(env.Errors, sql.RowError{Expr: "SELECT", Reason: "the row is too large for a topic; select fewer or shorter columns"})
 	}
 	if len(env.Errors) > 0 {
 		return nil
 	}
+
 	out := r.outputs[slices.Index(r.Plan.Outputs, q)]
 	w := row{label: out.labeler.Label(env), key: r.key, body: r.body}
 	if r.devices != nil && len(r.devices) < r.maxDevices() {
@@ -85,8 +92,9 @@ func (r *repair) readWritten() error {
 		if !slices.ContainsFunc(t.outputs, func(out *output) bool { return len(out.query.Keys) > 1 }) {
 			f.Keys = r.piece.Devices // a group of only the device is the key of its records
 		}
+
 		err := r.eachWritten(t, f, r.ends, func(record *history.Row, label *rowid.Label) error {
-			if label == nil || label.Loose || int(label.Branch) >= len(t.outputs) {
+			if !t.hasIdentity(label) {
 				return nil
 			}
 			if r.piece.Devices != nil && !r.wants(r.deviceOf(t.outputs[label.Branch], label)) {
@@ -96,6 +104,7 @@ func (r *repair) readWritten() error {
 				r.noteOtherWriter(out, label)
 				return nil
 			}
+
 			w := writtenRow(record, label)
 			return r.sort(t, &w)
 		})
@@ -106,7 +115,8 @@ func (r *repair) readWritten() error {
 	return nil
 }
 
-func periodOf(t windows.Span) windows.Span {
+// wholeMillis widens a span to the milliseconds that it touches, by which the history selects windows.
+func wholeMillis(t windows.Span) windows.Span {
 	return windows.BetweenMillis(t.First().Millis(), t.Last().Millis())
 }
 
@@ -115,12 +125,13 @@ func periodOf(t windows.Span) windows.Span {
 func (r *repair) eachWritten(t *topic, f history.Filter, ends windows.Span, visit func(*history.Row, *rowid.Label) error) error {
 	f.Columns = history.Properties
 	rows, err := table.Open(r.ctx, r.o.Past.Reader, t.name, f, table.Options{
-		Windows: periodOf(ends), Withdrawn: true, MaxMemory: r.o.Past.MaxMemory / 2, Pace: r.o.Past.Pace,
+		Windows: wholeMillis(ends), Withdrawn: true, MaxMemory: r.o.Past.MaxMemory / 2, Pace: r.o.Past.Pace,
 	})
 	if err != nil {
 		return err
 	}
 	defer rows.Close()
+
 	return rows.Each(r.ctx, func(record *history.Row, label *rowid.Label) error {
 		if label != nil && !ends.Has(label.End) {
 			return nil

@@ -1,0 +1,159 @@
+package schedule
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/gemello/gemello/api/pipelineapi"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/reasons"
+)
+
+// releasedReasons are those of the requests in releasedLedger, in their order.
+var releasedReasons = []reasons.Reason{
+	{Code: reasons.LostFromLog},
+	{Code: reasons.LostToExpiry},
+	{Code: reasons.LostToSizeLimit},
+	{Code: reasons.LostInGap},
+	{Code: reasons.LostFile},
+	{Code: reasons.LostToCompaction},
+	{Code: reasons.LostWithTopic},
+	{Code: reasons.LostToSetback},
+	{Code: reasons.LostToDeletion},
+	{Code: reasons.NeedsRefill, Subject: "hourly"},
+	{Code: reasons.NeedsReread, Subject: "meter"},
+	{Code: reasons.FormerField, Subject: "kwh"},
+	{Code: reasons.IncompleteInput},
+	{Code: reasons.FailedFunction},
+	{Code: reasons.MissingBirth},
+	{Code: reasons.UnknownTwin},
+	{Code: reasons.UnlabeledRows},
+	{Code: reasons.LooseRows},
+	{Code: reasons.OtherShape},
+	{Code: reasons.DeletedWriter},
+	{Code: reasons.OpenSuccessor},
+	{Code: reasons.OverlapAtEdge},
+	{Code: reasons.TooLarge},
+	{Code: reasons.Unrepairable, Subject: "the query has an actor"},
+	{Code: reasons.Further},
+	{Code: reasons.LostToDeletion, Device: "m (device 1)"},
+	{Code: reasons.LostWithTopic, Late: reasons.LateCounted},
+	{Code: reasons.LostToSetback, Late: reasons.LateLacking},
+	{Code: reasons.NeedsReread, Subject: "meter", Late: reasons.LateCounted, Device: "m1"},
+}
+
+// releasedLedger returns a ledger as the last release without codes encodes it.
+func releasedLedger(t *testing.T) []byte {
+	t.Helper()
+	value, err := os.ReadFile("testdata/ledger_without_codes.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return value
+}
+
+func decoded(t *testing.T, value []byte) *Ledger {
+	t.Helper()
+	l, err := Decode(value)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return l
+}
+
+func encoded(t *testing.T, l *Ledger) []byte {
+	t.Helper()
+	value, err := l.Encode()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return value
+}
+
+// reworded gives all reports of a stored ledger the same text.
+func reworded(value []byte, text string) []byte {
+	return regexp.MustCompile(`"reason":"[^"]*"`).ReplaceAllLiteral(value, []byte(`"reason":"`+text+`"`))
+}
+
+func requestReasons(l *Ledger) (all []reasons.Reason) {
+	for _, r := range l.Requests {
+		for _, k := range r.Kept {
+			all = append(all, k.Reason)
+		}
+	}
+	return all
+}
+
+func TestEachReleasedTextGetsItsCode(t *testing.T) {
+	if got := requestReasons(decoded(t, releasedLedger(t))); !slices.Equal(got, releasedReasons) {
+		t.Errorf("got %v\nwant %v", got, releasedReasons)
+	}
+}
+
+func TestALedgerDiffersFromTheReleasedBytesOnlyByItsCodes(t *testing.T) {
+	released := releasedLedger(t)
+	withoutCodes := regexp.MustCompile(`,"code":[^}]*`).ReplaceAll(encoded(t, decoded(t, released)), nil)
+
+	if got, want := reworded(withoutCodes, ""), reworded(released, ""); !bytes.Equal(got, want) {
+		t.Errorf("got %s\nwant %s", got, want)
+	}
+}
+
+func TestRewordingChangesNoDecision(t *testing.T) {
+	stored := encoded(t, decoded(t, releasedLedger(t)))
+	afterReread := slices.DeleteFunc(slices.Clone(releasedReasons), func(r reasons.Reason) bool { return r.Code == reasons.NeedsReread })
+
+	// The most misleading wording of a reason is that of another reason.
+	for _, other := range releasedReasons {
+		l := decoded(t, reworded(stored, other.Text()))
+
+		l.NoteOutdated(hourly, Piece{Ends: windows.Between(hour, day)}, nil)
+		if got := requestReasons(l); !slices.Equal(got, afterReread) {
+			t.Errorf("with the text of %v, a reread leaves %v", other, got)
+		}
+
+		l.report(Report{Reason: reasons.Reason{Code: reasons.LostInGap}, Ends: windows.Instant(day), At: present})
+		if kept := l.Result.Kept; len(kept) != 1 || kept[0].Ends != windows.Between(hour, day) {
+			t.Errorf("with the text of %v, two gaps give %v", other, kept)
+		}
+	}
+}
+
+func TestRemarksShowEachReasonOnceInAnyWording(t *testing.T) {
+	for _, text := range []string{"the history has a gap", "the history has a gap or two", "other words"} {
+		result := pipelineapi.RepairResult{Kept: []pipelineapi.KeptRows{{Reason: text, From: present, To: present, At: present}}}
+		status := pipelineapi.RepairStatus{RepairResult: result, Requests: []pipelineapi.Repair{{Created: present, RepairResult: result}}}
+
+		if remarks, _ := Remarks(&status, present); len(remarks) != 1 {
+			t.Errorf("the remarks are %q", remarks)
+		}
+	}
+}
+
+func TestAnUnknownCodeKeepsItsText(t *testing.T) {
+	l := decoded(t, []byte(`{"version":1,"result":{"kept":[{"reason":"of a later release","code":"later"}]}}`))
+	if got := l.Result.Kept[0].shown().Reason; !strings.Contains(got, "of a later release") {
+		t.Errorf("the reason is %q", got)
+	}
+}
+
+func TestTheFormatPageHasAReportAndAllCodes(t *testing.T) {
+	reason := reasons.Reason{Code: reasons.NeedsReread, Subject: "meter", Late: reasons.LateCounted, Device: "m1"}
+	value, err := json.Marshal(&Report{Reason: reason, Ends: windows.Between(hour, 2*hour), Rows: 2, At: present})
+	page, unreadable := os.ReadFile("../../../docs/internals/formats/repairs.md")
+	if err := errors.Join(err, unreadable); err != nil || !bytes.Contains(page, reworded(value, "…")) {
+		t.Errorf("the page lacks %s: %v", value, err)
+	}
+
+	for _, r := range releasedReasons {
+		if !bytes.Contains(page, []byte("`"+r.Code+"`")) {
+			t.Errorf("the page lacks the code %s", r.Code)
+		}
+	}
+}

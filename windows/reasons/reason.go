@@ -1,0 +1,66 @@
+package reasons
+
+// Reason is a code with its arguments.
+type Reason struct {
+	Code Code
+	// Subject is what the reason is about. Only the codes that say so have a subject.
+	Subject string
+	// Late is set if the lost records matter as late readings of earlier windows.
+	Late Late
+	// Device is empty unless the reason concerns only one device.
+	Device string
+}
+
+// Code identifies a kind of reason.
+type Code string
+
+// Records of a source are gone.
+const (
+	LostFromLog      Code = "lost-from-log"
+	LostToExpiry     Code = "lost-to-expiry"
+	LostToSizeLimit  Code = "lost-to-size-limit"
+	LostInGap        Code = "lost-in-gap"
+	LostFile         Code = "lost-file"
+	LostToCompaction Code = "lost-to-compaction"
+	LostWithTopic    Code = "lost-with-topic"
+	LostToSetback    Code = "lost-to-setback"
+	LostToDeletion   Code = "lost-to-deletion"
+	NeedsRefill      Code = "needs-refill" // the subject is the topic, whose writer can put the rows back
+)
+
+// Records exist, but cannot be processed as the live pipeline would have processed them.
+const (
+	NeedsReread     Code = "needs-reread" // the subject is the device type
+	FormerField     Code = "former-field" // the subject is the field
+	IncompleteInput Code = "incomplete-input"
+	FailedFunction  Code = "failed-function"
+	MissingBirth    Code = "missing-birth"
+	UnknownTwin     Code = "unknown-twin"
+)
+
+// The result topic has earlier rows, which new rows would not replace.
+const (
+	UnlabeledRows Code = "unlabeled-rows"
+	LooseRows     Code = "loose-rows"
+	OtherShape    Code = "other-shape"
+	DeletedWriter Code = "deleted-writer"
+	OpenSuccessor Code = "open-successor"
+	OverlapAtEdge Code = "overlap-at-edge"
+)
+
+// The repair itself has met a limit.
+const (
+	TooLarge     Code = "too-large"
+	Unrepairable Code = "unrepairable" // the subject is the error of compiling the definition
+	Further      Code = "further"      // stands for the reasons that a full list has no room for
+)
+
+// Late says how rows depend on the late readings that may have been among some lost records.
+type Late string
+
+const (
+	// LateCounted says that the written rows may have counted such readings, which a repair would take away.
+	LateCounted Late = "counted"
+	// LateLacking says that the repaired rows lack such readings.
+	LateLacking Late = "lacking"
+)
