@@ -80,7 +80,7 @@ func (t *taker) cutDevices(ctx context.Context) (*backupfile.Header, []deviceRan
 func (t *taker) awaitCommit(ctx context.Context, p int32, offset int64) (*recovery.Checkpoint, error) {
 	core := t.Devices.CoreName(p)
 	for {
-		c, err := lastCheckpoint(ctx, t.Log, t.topics.Checkpoints, t.Group.BookPartition(p), core)
+		c, err := t.lastCheckpoint(ctx, t.Group.BookPartition(p), core)
 		if err != nil {
 			return nil, err
 		}
@@ -95,9 +95,10 @@ func (t *taker) awaitCommit(ctx context.Context, p int32, offset int64) (*recove
 	}
 }
 
-// lastCheckpoint reads the newest checkpoint of a core. The checkpoint is empty if the core has never committed.
-func lastCheckpoint(ctx context.Context, log *eventlog.Log, topic string, p int32, core string) (*recovery.Checkpoint, error) {
-	rec, found, err := log.LastByKey(ctx, topic, p, []byte(core))
+// lastCheckpoint reads the newest checkpoint of a core from its partition of the checkpoints topic. The
+// checkpoint is empty if the core has never committed.
+func (t *taker) lastCheckpoint(ctx context.Context, book int32, core string) (*recovery.Checkpoint, error) {
+	rec, found, err := t.Log.LastByKey(ctx, t.topics.Checkpoints, book, []byte(core))
 	if err != nil {
 		return nil, err
 	}

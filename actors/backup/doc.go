@@ -8,7 +8,8 @@
 //
 //	devices_*          identities, twins, queues, jobs and campaigns: the state of the devices cores
 //	settings_*         the hub's settings, such as the definitions of pipelines
-//	pipelines_*        how far each pipeline has read and written, and what a restore loses of it
+//	position*          how far one pipeline has read and written, and what it loses; start at position.go
+//	pipelines_*        the restore of all pipelines, with losses along chains and new versions for their rows
 //	actors*            the state of the actors that users write
 //	former_twins       the earlier twins that repairs need
 //	owned_topics       the topics of features, such as the state of alarms

@@ -6,104 +6,87 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
-	"github.com/gemello/gemello/actors/streams/reach"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
 )
 
-// notePreviousRuns describes what a restore loses of an edit, because a backup has only the newest query.
-//
-// An edit without its input can wait for months. The restored pipeline would write nothing in that time, so
-// the changed query takes over where the previous query stands, and marks the rows of its open windows.
-func (at *position) notePreviousRuns(r *runAt) {
-	edit, restored := &r.course.Current, &at.Course.Current
-	if len(r.course.Previous) == 0 {
-		return
-	}
-	if edit.After == nil || *edit.After <= windows.MinTick {
-		at.lose("the rows that its previous query has yet to write")
-		return
-	}
-	oldest := &r.course.Previous[0]
-	reached := slices.Max(append([]windows.Tick{r.previousReached}, oldest.Written...))
-	for _, t := range []*windows.Tick{oldest.After, edit.Seen} {
-		if t != nil {
-			reached = max(reached, *t)
-		}
-	}
-	if edit.Expired == "" || r.previousReached <= windows.MinTick || reached >= *edit.After {
-		at.lose("the rows up to %s that its previous query has yet to write", *edit.After)
-		return
-	}
-	restored.After = &reached
-	for query, span := range reach.PartialRows(r.topics.Plan, reached, *edit.After) {
-		at.markRows(query, span)
-	}
-	at.lose("the open windows of its previous query and any unwritten rows up to %s (the changed query takes over then, instead of waiting until %s)", reached, *edit.After)
+// lostRows are rows that a topic lacks after a restore.
+type lostRows struct {
+	writer string // the pipeline at which the loss began
+	topic  string
+	rows   windows.Span
 }
 
-// keepMarks passes on the marks of a query that has lost state. Its rewind points have moved past the lost
-// records, so the restored pipeline could not notice that loss.
-func (at *position) keepMarks(r *runAt, query int, ids []string) {
-	for _, partitions := range r.entries {
-		for _, entry := range slices.Concat(partitions...) {
-			if entry.Loss.At != 0 && slices.Contains(ids, entry.ID) {
-				at.markRows(query, windows.UpTo(windows.Tick(entry.Loss.Until)))
-			}
-		}
-	}
-}
-
-// markRows adds to the rows of a query that the restored pipeline marks.
-func (at *position) markRows(query int, span windows.Span) {
-	run := &at.Course.Current
-	if run.Partial == nil {
-		run.Partial = map[int]windows.Span{}
-	}
-	if earlier, ok := run.Partial[query]; ok {
-		span.Until = max(span.Until, earlier.Until)
-	}
-	run.Partial[query] = span
+// restoredQuery is one query of a pipeline that has a position.
+type restoredQuery struct {
+	pipeline string
+	at       *position
+	index    int
+	plan     *sql.Query
 }
 
 // markReaders passes the losses of restored pipelines down their chains. A lost window may get no row at
 // all, so its readers cannot rely on a marked row. Each definition must have a position.
 func markReaders(defs []pipelines.Definition, positions map[string]*position, now time.Time) {
-	type lostRows struct {
-		writer, topic string
-		rows          windows.Span
-	}
+	queries := restoredQueries(defs, positions)
+
 	var losses []lostRows
-	plans := map[string][]*sql.Query{}
+	for _, q := range queries {
+		if lost, ok := q.ownLoss(now); ok {
+			losses = append(losses, lost)
+		}
+	}
+
+	// The list grows during the loop. The loop ends, because a writer's loss is passed on to each topic once.
+	for next := 0; next < len(losses); next++ {
+		for _, q := range queries {
+			if !slices.Contains(q.at.Queries[q.index].Sources, losses[next].topic) {
+				continue
+			}
+
+			passed := q.loseInput(losses[next], now)
+			known := slices.ContainsFunc(losses, func(l lostRows) bool { return l.writer == passed.writer && l.topic == passed.topic })
+			if !known {
+				losses = append(losses, passed)
+			}
+		}
+	}
+}
+
+func restoredQueries(defs []pipelines.Definition, positions map[string]*position) (queries []restoredQuery) {
 	for _, d := range defs {
 		at := positions[d.Name]
-		queries, _ := pipelines.Compile(&d, true) // a pipeline that does not compile writes nothing
-		plans[d.Name] = queries[:min(len(queries), len(at.Queries))]
-		for i, q := range plans[d.Name] {
-			if open := at.Queries[i].Open; open != nil && at.Course.Current.Partial[i].Until >= open.Until {
-				rows := *open
-				rows.Until = max(rows.Until, windows.TickOf(now)) // the earlier hub may have run until now
-				losses = append(losses, lostRows{writer: d.Name, topic: q.Into, rows: rows})
-			}
+		plans, _ := pipelines.Compile(&d, true) // a pipeline that does not compile writes nothing
+		for i := range min(len(plans), len(at.Queries)) {
+			queries = append(queries, restoredQuery{pipeline: d.Name, at: at, index: i, plan: plans[i]})
 		}
 	}
-	for next := 0; next < len(losses); next++ {
-		for _, d := range defs {
-			for i, q := range plans[d.Name] {
-				at, lost := positions[d.Name], losses[next]
-				if !slices.Contains(at.Queries[i].Sources, lost.topic) {
-					continue
-				}
-				if q.KeepsState() {
-					at.holes = append(at.holes, settings.Hole{Span: lost.rows, Topic: lost.topic, Restored: now.UTC()})
-					lost.rows.Until = reach.SwitchAfterLoss(q.Parts(), q.Parts(), lost.rows.Until, lost.rows.Until)
-					at.markRows(i, windows.UpTo(lost.rows.Until))
-					at.lose("the rows that pipeline %s had yet to write", lost.writer)
-				}
-				if !slices.ContainsFunc(losses, func(l lostRows) bool { return l.writer == lost.writer && l.topic == q.Into }) {
-					losses = append(losses, lostRows{writer: lost.writer, topic: q.Into, rows: lost.rows})
-				}
-			}
-		}
+	return queries
+}
+
+// ownLoss returns the rows that the query loses with its state. It reports false if the backup expects no such loss.
+func (q restoredQuery) ownLoss(now time.Time) (lostRows, bool) {
+	open := q.at.Queries[q.index].Open
+	marked := q.at.Course.Current.Partial[q.index]
+	if open == nil || marked.Until < open.Until {
+		return lostRows{}, false
 	}
+
+	rows := *open
+	rows.Until = max(rows.Until, windows.TickOf(now)) // the earlier hub may have run until now
+	return lostRows{writer: q.pipeline, topic: q.plan.Into, rows: rows}, true
+}
+
+// loseInput notes that a source of the query lacks rows, and returns what the query's own topic lacks as a result.
+func (q restoredQuery) loseInput(input lostRows, now time.Time) lostRows {
+	output := lostRows{writer: input.writer, topic: q.plan.Into, rows: input.rows}
+	if !q.plan.KeepsState() { // its rows are missing, but never partial
+		return output
+	}
+
+	output.rows.Until = lastAffectedRow(q.plan, input.rows.Until)
+	q.at.markRows(q.index, windows.UpTo(output.rows.Until))
+	q.at.holes = append(q.at.holes, settings.Hole{Span: input.rows, Topic: input.topic, Restored: now.UTC()})
+	q.at.lose("the rows that pipeline %s had yet to write", input.writer)
+	return output
 }

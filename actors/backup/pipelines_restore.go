@@ -45,6 +45,7 @@ func (p *RestorePlan) CheckSources(ctx context.Context, log *eventlog.Log) error
 	for _, at := range p.positions {
 		names = slices.AppendSeq(names, maps.Keys(at.TopicIDs))
 	}
+
 	slices.Sort(names)
 
 	topics, err := log.Topics(ctx, names...)
@@ -58,6 +59,7 @@ func (p *RestorePlan) CheckSources(ctx context.Context, log *eventlog.Log) error
 			denied = append(denied, name)
 		}
 	}
+
 	if denied == nil {
 		return nil
 	}
@@ -71,7 +73,7 @@ func (r *restorer) restorePipelines(ctx context.Context) error {
 	markReaders(plan.positioned, plan.positions, r.Now)
 
 	for _, name := range slices.Sorted(maps.Keys(plan.positions)) {
-		entries, warnings, err := plan.positions[name].Restore(ctx, r.Log, name, r.Now)
+		entries, warnings, err := plan.positions[name].restore(ctx, r.Log, name, r.Now)
 		if err != nil {
 			return err
 		}
@@ -80,22 +82,4 @@ func (r *restorer) restorePipelines(ctx context.Context) error {
 	}
 
 	return r.restoreStamps()
-}
-
-// restoreStamps gives the restored pipelines new stamps, because a sink's database may have kept their rows.
-func (r *restorer) restoreStamps() error {
-	values := r.settingValues()
-	for _, name := range r.Plan.pipelines {
-		var d pipelines.Definition
-		if json.Unmarshal(values[settings.Pipeline+name], &d) != nil {
-			continue // the node reports the damaged definition
-		}
-
-		entries, err := restoredStamps(&d, values[settings.PipelineStamps+name], r.Plan.positions[name], r.Now)
-		if err != nil {
-			return err
-		}
-		r.settings = append(r.settings, entries...)
-	}
-	return nil
 }

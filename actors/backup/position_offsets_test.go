@@ -23,6 +23,7 @@ func TestABackupWarnsOfASourceThatItMayNotDescribe(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer log.Close()
+
 	survey := positionSurvey{taker: &taker{Options: Options{Log: log}}}
 	for topic, warns := range map[string]bool{"closed": true, "open-but-missing": false} {
 		var at position
