@@ -153,6 +153,8 @@ func DutyOf(course *settings.Course, number uint64, topic string, p int32) pipel
 		}
 	}
 	duty.Restored = restoredDuty(run, topic, p)
+	duty.Partial = maps.Clone(run.Partial)
+	duty.SkipsPartial = run.SkipsPartial
 	if course.From != nil {
 		duty.First = *course.From
 	}
@@ -176,12 +178,10 @@ func laneOf(l recovery.Lane) pipelines.Lane {
 
 // restoredDuty returns what a run had done on one partition before a restore.
 func restoredDuty(run *settings.Run, topic string, p int32) pipelines.Restored {
-	restored := pipelines.Restored{Written: run.Written, SkipsPartial: run.SkipsPartial}
+	restored := pipelines.Restored{Written: run.Written}
 	if start, ok := run.Start(topic, p); ok && start.Written != nil {
-		restored.End, restored.Written = start.End, start.Written
-	}
-	if len(run.Partial) > 0 {
-		restored.Partial = maps.Clone(run.Partial)
+		restored.End = start.End
+		restored.Written = start.Written
 	}
 	return restored
 }

@@ -64,6 +64,10 @@ type Duty struct {
 	Single bool
 	// Restored says what the run had done before its hub was restored from a backup.
 	Restored Restored
+	// Partial has the rows for which a restore, an edit or a backfill lacks input, by the index of their query.
+	// The run marks those rows in their headers, unless it SkipsPartial rows, as a backfill does.
+	Partial      map[int]windows.Span
+	SkipsPartial bool
 
 	Held     bool   // the run must stand still
 	Outgoing bool   // the run is not the pipeline's newest
@@ -83,7 +87,28 @@ func (d *Duty) reports(offset int64) bool  { return offset >= d.Takes && offset 
 
 // mutes reports whether a row with the time t is left to another run.
 func (p *pipeline) mutes(t windows.Tick) bool {
-	return p.duty != nil && (!p.duty.writes(t) || p.wroteBeforeBackup(t) || (p.duty.Restored.SkipsPartial && p.partialAfterRestore(t)))
+	return p.duty != nil && !p.owesRow(t)
+}
+
+// owesRow reports whether the pipeline's duty, which must not be nil, includes the row with the time t.
+func (p *pipeline) owesRow(t windows.Tick) bool {
+	switch {
+	case !p.duty.writes(t): // the row is outside the run's times
+		return false
+	case p.wroteBeforeBackup(t): // the row would be repeated
+		return false
+	case p.duty.SkipsPartial: // a partial row could replace a complete row
+		return !p.beganWithoutInput(t)
+	}
+	return true
+}
+
+// beganWithoutInput reports whether the run began without some input of the row with the time t.
+func (p *pipeline) beganWithoutInput(t windows.Tick) bool {
+	if p.duty == nil || len(p.duty.Partial) == 0 {
+		return false
+	}
+	return p.duty.Partial[p.selectAt].Has(t)
 }
 
 // mutesRecord reports whether the rows of the record at hand are left to another run.

@@ -16,10 +16,6 @@ type Restored struct {
 	End int64
 	// Written has a time for each query, up to which all rows were written.
 	Written []windows.Tick
-	// Partial has the rows for which the restore has lost input, by the index of their query. It affects
-	// only their headers. A backfill sets SkipsPartial too, and does not write those rows.
-	Partial      map[int]windows.Span
-	SkipsPartial bool
 }
 
 // QueryIDs returns, for each query of a definition, the IDs that its parts have in checkpoints.
@@ -51,14 +47,6 @@ func (p *pipeline) wroteBeforeBackup(t windows.Tick) bool {
 	step := p.core.pieces
 	readAgain := p.core.midStep() && step.tick == nil && step.position < p.duty.Takes
 	return readAgain || t <= p.writtenAtBackup()
-}
-
-// partialAfterRestore reports whether a restore has lost input of the row with the time t.
-func (p *pipeline) partialAfterRestore(t windows.Tick) bool {
-	if p.duty == nil || len(p.duty.Restored.Partial) == 0 {
-		return false
-	}
-	return p.duty.Restored.Partial[p.selectAt].Has(t)
 }
 
 // trailsBackup reports whether a record could still get the time of a row that has been written.

@@ -257,7 +257,10 @@ func (c *Core) passOnIncomplete(r *partition.Record) {
 // markRow gives the newest output HeaderIncomplete if the row with the time t needs that header, and
 // reports whether it does.
 func (p *pipeline) markRow(t windows.Tick) bool {
-	if (p.loss.At != 0 && t <= p.loss.Until) || (p.core.incomplete && len(p.scheduled) == 0) || p.partialAfterRestore(t) {
+	lostState := p.loss.At != 0 && t <= p.loss.Until
+	fromIncompleteRecord := p.core.incomplete && len(p.scheduled) == 0
+
+	if lostState || fromIncompleteRecord || p.beganWithoutInput(t) {
 		p.core.effects.WithHeaders(partition.Header{Key: device.HeaderIncomplete, Value: []byte("true")})
 		return true
 	}

@@ -206,7 +206,8 @@ func TestWindowsThatLackInputAreMarked(t *testing.T) {
 	for want, change := range map[string]func(*Duty){
 		"mark a/d 58..58 x0": func(d *Duty) { d.After, d.Alone = afterMidnight(60), true },
 		"mark a/ 119..120 x0": func(d *Duty) {
-			d.After, d.Restored.Partial = afterMidnight(60), map[int]windows.Span{0: {Until: afterMidnight(120)}}
+			d.After = afterMidnight(60)
+			d.Partial = map[int]windows.Span{0: {Until: afterMidnight(120)}}
 		},
 	} {
 		g, duty := newMarkingRig(t, Options{}), FullDuty()

@@ -47,11 +47,19 @@ type likeness struct {
 	rowTimes bool // $time is the time of a row's window
 }
 
+// trailsFirstWatermark reports whether the pipeline's watermark has yet to jump to that of an earlier hub, or
+// to that of the older partitions. The jump must not move the clocks of other pipelines.
+func (p *pipeline) trailsFirstWatermark() bool { return p.trailsBackup() || p.trailsInherited() }
+
 // likeness reports false for a pipeline that can't share.
 func (p *pipeline) likeness(offset int64) (likeness, bool) {
-	if !p.reads(offset) || p.accepts || p.chained() || len(p.query.Over) > 0 || p.graph || p.dedup != nil || p.calls != nil || p.trailsBackup() || p.trailsInherited() {
+	hasBegun := p.reads(offset) && !p.trailsFirstWatermark()
+	hasOwnTiming := p.accepts || p.chained() || len(p.query.Over) > 0
+	hasOwnSteps := p.graph || p.dedup != nil || p.calls != nil
+	if !hasBegun || hasOwnTiming || hasOwnSteps {
 		return likeness{}, false
 	}
+
 	policy := p.policy()
 	if p.timeline.Watermark(nil) >= policy.Leads.From { // from here on, it makes no difference
 		policy.Leads.From = windows.Unset
@@ -89,7 +97,7 @@ func (c *Core) share(offset int64) error {
 			s.retryIn = s.retry
 		}
 	}
-	if slices.ContainsFunc(c.pipes, func(p *pipeline) bool { return p.from > offset || p.trailsBackup() || p.trailsInherited() }) {
+	if slices.ContainsFunc(c.pipes, func(p *pipeline) bool { return p.from > offset || p.trailsFirstWatermark() }) {
 		s.retryIn = s.retry // a postponed or restored pipeline can share once it has begun
 	}
 	words := (len(c.pipes) + 63) / 64
