@@ -56,9 +56,11 @@ func TestWhichRowsOfAnIdentityCount(t *testing.T) {
 		"after partial":   {[]Rank{{Version: 10, Part: 1}, {Version: 10, Part: 2}, {Version: 20, Part: 3}}, []int{2}},
 	} {
 		var got []int
-		for i := range c.ranks {
-			got = Newest(got, i, func(i int) Rank { return c.ranks[i] })
-		}
+		Newest(len(c.ranks), func(i int) Rank { return c.ranks[i] }, func(i int, counts bool) {
+			if counts {
+				got = append(got, i)
+			}
+		})
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%s: the rows %v count, want %v", name, got, c.want)
 		}

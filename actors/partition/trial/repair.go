@@ -90,7 +90,7 @@ func (r *run) newestVersions(s *source) (kept []int) {
 		} else {
 			id := string(label.AppendIdentity(nil))
 			ranks[i], withdrawn[i] = label.Rank(), label.Withdrawn
-			rows[id] = rowid.Newest(rows[id], i, func(i int) rowid.Rank { return ranks[i] })
+			rows[id] = append(rows[id], i)
 		}
 		if label.Repaired || label.Rewritten || label.Revision > 0 {
 			r.repairing.corrected++
@@ -98,9 +98,16 @@ func (r *run) newestVersions(s *source) (kept []int) {
 			rec.Headers = append([]partition.Header{{Key: rowid.Header, Value: label.Append(nil, rec.Key)}}, rec.Headers...)
 		}
 	}
-	for _, newest := range rows {
-		kept = append(kept, newest...)
+
+	for _, versions := range rows {
+		rankOf := func(i int) rowid.Rank { return ranks[versions[i]] }
+		rowid.Newest(len(versions), rankOf, func(i int, counts bool) {
+			if counts {
+				kept = append(kept, versions[i])
+			}
+		})
 	}
+
 	slices.Sort(kept)
 	return slices.DeleteFunc(kept, func(i int) bool { return withdrawn[i] })
 }

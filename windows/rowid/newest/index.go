@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/rowid"
 )
 
 // Scan calls visit with the records, in any order. Each call must give the same records at the same places,
@@ -152,38 +153,22 @@ func identifyLabeled(dst []byte, r *Record) (identity []byte, end int64) {
 	return r.Label.AppendIdentity(dst), r.Label.End.Millis()
 }
 
-// keepNewest hides the replaced versions of one row, and returns the others. It gives the result of
-// rowid.Newest without comparing all pairs of partial rows.
+// keepNewest hides the replaced versions of one row, and returns the others.
 func (r *resolver) keepNewest(versions []entry) []entry {
-	best := versions[0].rank                // a row of another run that beats this winner replaces all winners
-	winners := map[uint32]int{best.Part: 0} // by Part
-	first := 0                              // the winners before this position are replaced
-	for i := 1; i < len(versions); i++ {
-		rank := versions[i].rank
-		rival, found := winners[rank.Part]
-		switch {
-		case !rank.SharesRun(best):
-			if rank.Beats(best) {
-				winners[rank.Part], first = i, i
-			}
-		case !found || rival < first || rank.Beats(versions[rival].rank):
-			winners[rank.Part] = i
-		}
-		if rank.Beats(best) {
-			best = rank
-		}
-		if r.hasUnlabeled {
+	kept := versions[:0]
+	rankOf := func(i int) rowid.Rank { return versions[i].rank }
+
+	rowid.Newest(len(versions), rankOf, func(i int, counts bool) {
+		if i > 0 && r.hasUnlabeled {
 			r.noteSuccessor(&versions[i])
 		}
-	}
-	kept := versions[:0]
-	for i := range versions {
-		if i >= first && winners[versions[i].rank.Part] == i {
+
+		if counts {
 			kept = append(kept, versions[i])
 		} else {
 			r.hide(&versions[i])
 		}
-	}
+	})
 	return kept
 }
 

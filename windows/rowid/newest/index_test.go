@@ -124,6 +124,19 @@ func TestMoreRecordsThanFitIntoMemory(t *testing.T) {
 	}
 }
 
+// newestByPairs is the model of [rowid.Newest]. It returns the rows that count after a later record.
+func newestByPairs(rows []int, later int, rankOf func(int) rowid.Rank) []int {
+	rank := rankOf(later)
+	for _, row := range rows {
+		if earlier := rankOf(row); !rank.Replaces(earlier) && !rank.Beside(earlier) {
+			return rows
+		}
+	}
+
+	rows = slices.DeleteFunc(rows, func(row int) bool { return rank.Replaces(rankOf(row)) })
+	return append(rows, later)
+}
+
 func TestPartialRowsCountAsInPackageRowid(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 2000 {
@@ -133,7 +146,7 @@ func TestPartialRowsCountAsInPackageRowid(t *testing.T) {
 			l := rowid.Label{Revision: random.Uint32N(3), Part: random.Uint32N(4), Incomplete: random.IntN(3) == 0}
 			l.Version = random.Uint64N(2) + uint64(l.Revision)
 			records = append(records, labeled("a", 1, l))
-			want = rowid.Newest(want, i, func(i int) rowid.Rank { return records[i].Label.Rank() })
+			want = newestByPairs(want, i, func(i int) rowid.Rank { return records[i].Label.Rank() })
 		}
 		if kept, _, _ := resolve(t, records, Options{}); !slices.Equal(kept, want) {
 			t.Fatalf("kept %v of %+v, want %v", kept, records, want)
