@@ -62,12 +62,12 @@ type ruleRecord struct {
 	MutedUntil *windows.Tick `json:"mutedUntil,omitempty"`
 	GraceUntil *windows.Tick `json:"graceUntil,omitempty"`
 	// Outages are the tracker's. They have no record of their own, which an earlier release would refuse.
-	Outages outages            `json:"outages,omitempty"`
+	Outages []outageRecord     `json:"outages,omitempty"`
 	Missing []alarm.LostDevice `json:"missing,omitempty"`
 }
 
 func (t *Tracker) saveRule(r *Rule) {
-	t.records[ruleKey(r.Name)] = encode(ruleRecord{r.Stored, optional(r.mutedUntil), optional(r.graceUntil), t.outages, r.missing})
+	t.records[ruleKey(r.Name)] = encode(ruleRecord{r.Stored, optional(r.mutedUntil), optional(r.graceUntil), t.outages.records(), r.missing})
 }
 
 type (
@@ -167,4 +167,24 @@ func (e *entry) restore(record *entryRecord) {
 			e.clock.held = append(e.clock.held, message{m.Time, m.Verdict, e.ownDeviceID(m.DeviceID), []byte(m.Values)})
 		}
 	}
+}
+
+// outageRecord is the stored form of an outage.
+type outageRecord struct {
+	After windows.Tick `json:"from"`
+	Until windows.Tick `json:"to"`
+}
+
+func (list outages) records() (records []outageRecord) {
+	for _, o := range list {
+		records = append(records, outageRecord(o))
+	}
+	return records
+}
+
+func outagesOf(records []outageRecord) (list outages) {
+	for _, r := range records {
+		list = append(list, windows.Span(r))
+	}
+	return list
 }

@@ -194,7 +194,7 @@ func (t *Tracker) count(table *coverageTable, m Members, now windows.Tick) map[s
 	// A device that has never sent a rule's fields is probably of another kind, unless that is so for all devices.
 	counts, strangers := make([]alarm.Coverage, len(table.rules)), make([]alarm.Coverage, len(table.rules))
 	// The first start of the engine is an outage of unknown length, which must not excuse an old silence.
-	excuses := slices.DeleteFunc(slices.Clone(t.outages), func(o outage) bool { return o.From == windows.Unset })
+	excuses := slices.DeleteFunc(slices.Clone(t.outages), func(o windows.Span) bool { return o.After == windows.Unset })
 	for row, cells := range table.All() {
 		if row.Disabled || (m != nil && !m(row.Key, time.UnixMilli(math.MaxInt64))) {
 			continue

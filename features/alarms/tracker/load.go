@@ -84,8 +84,8 @@ func (t *Tracker) restoreRule(key string) error {
 	r := t.addRule(record.Rule.Name)
 	r.mutedUntil, r.graceUntil = orUnset(record.MutedUntil), orUnset(record.GraceUntil)
 	r.missing, r.missingLoaded = record.Missing, true
-	if record.Outages.newest() > t.outages.newest() {
-		t.outages = record.Outages
+	if stored := outagesOf(record.Outages); stored.newest() > t.outages.newest() {
+		t.outages = stored
 	}
 	t.define(r, record.Rule)
 	return nil

@@ -19,11 +19,11 @@ const (
 // outage plus an hour, or for its own time if that is shorter. That goes for the alarms about silence and
 // missing data, and for the timers that clear alarms.
 func (t *Tracker) Outage(from, to windows.Tick) {
-	o := outage{from, to}
+	o := windows.Span{After: from, Until: to}
 	t.outages = append(t.outages[max(0, len(t.outages)+1-maxOutages):], o)
 	for _, r := range t.sorted {
 		if r.silent > 0 {
-			r.graceUntil = max(r.graceUntil, o.graceUntil(r.silent))
+			r.graceUntil = max(r.graceUntil, graceAfter(o, r.silent))
 			r.nextScan = r.earliestSilence()
 		}
 		for _, e := range r.entries {
@@ -35,28 +35,24 @@ func (t *Tracker) Outage(from, to windows.Tick) {
 	}
 }
 
-// outage holds the arguments of [Tracker.Outage].
-type outage struct {
-	From windows.Tick `json:"from"`
-	To   windows.Tick `json:"to"`
-}
-
-// graceUntil returns the time until which something waits whose own time is span.
-func (o outage) graceUntil(span windows.Tick) windows.Tick {
-	if o.From == windows.Unset {
-		return o.To + span
+// graceAfter returns the time until which something waits after an outage, given its own time.
+func graceAfter(outage windows.Span, own windows.Tick) windows.Tick {
+	if outage.After == windows.Unset { // its length is unknown
+		return outage.Until + own
 	}
-	return o.To + min(span, max(0, o.To-o.From)+windows.Ticks(leastGrace))
+
+	length := max(0, outage.Until-outage.After)
+	return outage.Until + min(own, length+windows.Ticks(leastGrace))
 }
 
-// outages are the newest outages, in the order of time.
-type outages []outage
+// outages are the newest outages, in the order of time. They are not merged, because each has its own grace.
+type outages []windows.Span
 
 // end returns when a timer of some length ends that would end at a time if the hub had always been listening.
 func (list outages) end(at, span windows.Tick) windows.Tick {
 	for _, o := range list {
-		if at > o.From {
-			at = max(at, o.graceUntil(span))
+		if at > o.After {
+			at = max(at, graceAfter(o, span))
 		}
 	}
 	return at
@@ -67,7 +63,7 @@ func (list outages) newest() windows.Tick {
 	if len(list) == 0 {
 		return windows.Unset
 	}
-	return list[len(list)-1].To
+	return list[len(list)-1].Until
 }
 
 // adaptGrace gives a new version of a rule the grace that fits its time. What is left of the grace of an
@@ -75,7 +71,7 @@ func (list outages) newest() windows.Tick {
 func (t *Tracker) adaptGrace(r *Rule) {
 	if n := len(t.outages); n > 0 && r.silent > 0 {
 		o := t.outages[n-1]
-		r.graceUntil = max(o.graceUntil(r.silent), min(r.graceUntil, o.To+r.silent))
+		r.graceUntil = max(graceAfter(o, r.silent), min(r.graceUntil, o.Until+r.silent))
 		r.nextScan = r.earliestSilence()
 	}
 }
