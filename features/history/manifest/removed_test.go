@@ -3,6 +3,7 @@ package manifest
 import (
 	"encoding/json"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/gemello/gemello/persistence/history"
@@ -22,5 +23,12 @@ func TestRemovalsAreBoundedAndHideNothing(t *testing.T) {
 		if len(m.Removed) != maxRemovals || !slices.ContainsFunc(m.Removed, func(r Removal) bool { return r.Imported && r.Arrived.Span().HasMillis(i*apart) }) {
 			t.Fatalf("import %d and the %d removals %v", i, len(m.Removed), m.Removed)
 		}
+	}
+}
+
+func TestAnImportWithoutTimesIsNotStoredAsUnannounced(t *testing.T) {
+	got, err := json.Marshal(Manifest{Unannounced: Unannounced{Imported: 3}})
+	if err != nil || strings.Contains(string(got), "unannounced") {
+		t.Errorf("got %s, %v", got, err)
 	}
 }
