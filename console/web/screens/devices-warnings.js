@@ -27,7 +27,7 @@ export function conditionWarnings(signal, redraw, kind = 'target') {
     /** @type {{ warnings: string[] }} */
     const { warnings } = await call('POST', 'conditions/check', { body, reads: true, signal });
     // Each page shows the number of matching devices itself.
-    check.warnings = warnings.filter((w) => !w.startsWith('the condition matches no'));
+    check.warnings = warnings.filter((w) => !saysNoMatch(w));
     redraw();
   }
 
@@ -38,4 +38,12 @@ export function conditionWarnings(signal, redraw, kind = 'target') {
     }
     return current.warnings.map((w) => h('p', { key: w, class: 'body late' }, sentence(w)));
   };
+}
+
+/**
+ * Decodes a warning of api/conditions, whose warnings have no codes.
+ * @param {string} warning
+ */
+function saysNoMatch(warning) {
+  return warning.startsWith('the condition matches no');
 }

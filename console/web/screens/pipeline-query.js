@@ -81,3 +81,6 @@ function inDays(text) {
 export function definition({ query: text, late, outOfOrder, early, onLate, onOutOfOrder, onEarly, grace, repair, stateTtl, key, arrival, inputs, outputs, functions, references, format, delimiter, header, columns, proto, message, precision, decoder, schema, registry }) {
   return { query: text, late: brief(late), outOfOrder: brief(outOfOrder), early: brief(early), onLate, onOutOfOrder, onEarly, grace: brief(grace), repair: inDays(repair), stateTtl: brief(stateTtl), key, arrival, inputs, outputs, functions, references, format, delimiter, header, columns, proto, message, precision, decoder, schema, registry };
 }
+
+/** Decodes whether a remark needs no attention. The API says so only by a prefix, `remark.Note` in Go. */
+export const isNote = (/** @type {string} */ remark) => remark.startsWith('note: ');

@@ -15,7 +15,7 @@ import { fallen } from './pipeline-aside.js';
 import { stages } from './pipeline-graph.js';
 import { outcome } from './pipeline-outcome.js';
 import { picture } from './pipeline-picture.js';
-import { actorsOf, hasFixedWindows, holdsRows, pipelineState, policies, query, timed } from './pipeline-query.js';
+import { actorsOf, hasFixedWindows, holdsRows, isNote, pipelineState, policies, query, timed } from './pipeline-query.js';
 import { references } from './pipeline-references.js';
 import { timeline } from './pipeline-time.js';
 import { apart } from './pipeline-windows.js';
@@ -113,7 +113,7 @@ export async function open(page, place, signal) {
         h('p', {}, h('b', {}, 'Catching up'), `: ${p.catchUp.percent}% done, ${counted(p.catchUp.left, 'record')} left. Other pipelines are not delayed.`),
         h('progress', { 'aria-label': 'Progress of catching up', max: 100, value: p.catchUp.percent })),
       p.switch?.pending && p.switch.at && h('div', { class: 'problem yet', role: 'status', key: 'switch' }, h('p', {}, 'The query was changed. The previous query writes the rows up to the event time ', h('span', { class: 'm', title: iso(p.switch.at) }, when(p.switch.at)), ', and this query writes the later rows.')),
-      (p.remarks ?? []).map((text) => h('div', { class: text.startsWith('note: ') ? 'empty' : 'problem yet', key: text }, h('p', {}, sentence(text)))),
+      (p.remarks ?? []).map((text) => h('div', { class: isNote(text) ? 'empty' : 'problem yet', key: text }, h('p', {}, sentence(text)))),
       Boolean(p.newerRules?.length) && may('upgrade_pipeline') && h('div', { class: 'problem yet', key: 'rules' },
         h('p', {}, 'Switching to the new SQL rules recomputes the open windows and cannot be undone. Changing the query also switches to the new rules.'),
         h('button', { type: 'button', click: upgrade }, 'Switch to the new rules'), state.upgradeFailed && h('p', { class: 'bad', role: 'alert' }, state.upgradeFailed)),

@@ -9,7 +9,7 @@ import { may } from '../base/rights.js';
 import { rows } from '../base/rows.js';
 import { view } from '../base/state.js';
 import { behind, hub } from '../frame/hub.js';
-import { pipelineState } from './pipeline-query.js';
+import { isNote, pipelineState } from './pipeline-query.js';
 import { pipelineRates } from './pipelines-reading.js';
 import { registries } from './pipelines-registries.js';
 import { lastWindow } from './pipelines-window.js';
@@ -32,7 +32,7 @@ export function open(page, place, signal) {
       h('a', { href: href('pipelines', p.name) }, p.name),
       pipelineState(p),
       rate(rates.input(p.name)), rate(rates.output(p.name)), h('span', { class: 'time' }, duration(behind(p))), p.into?.map((t, i) => [i > 0 && ', ', h('a', { href: href('results', t), title: `View the results in ${t}` }, t)]),
-      h('span', { class: p.state === 'suspended' ? 'bad' : remarks(p).startsWith('note: ') ? '' : 'late', title: remarks(p) }, remarks(p)),
+      h('span', { class: p.state === 'suspended' ? 'bad' : isNote(remarks(p)) ? '' : 'late', title: remarks(p) }, remarks(p)),
     ],
     open: (p) => go('pipelines', p.name),
   });
