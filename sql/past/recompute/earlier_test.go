@@ -31,8 +31,11 @@ func TestAStrayRecordBlocksNoRepair(t *testing.T) {
 		arrival float64
 		want    string
 	}{
-		{"hello", 4, added}, {"", 4, added}, {`{"test":1}`, 6, added},
-		{`{"test":1}`, 4, kept}, {fmt.Sprintf(`{"t":"%s"}`, hour(2)), 6, kept},
+		{body: "hello", arrival: 4, want: added},
+		{body: "", arrival: 4, want: added},
+		{body: `{"test":1}`, arrival: 6, want: added},
+		{body: `{"test":1}`, arrival: 4, want: kept},
+		{body: fmt.Sprintf(`{"t":"%s"}`, hour(2)), arrival: 6, want: kept},
 	} {
 		r := newRig(t)
 		r.o.Stamp = uint64(hour(5).Time().UnixMicro())
@@ -85,12 +88,12 @@ func TestARequestReplacesWholeWindowsOfAnotherShape(t *testing.T) {
 		want             string
 		lastEnd          float64
 	}{
-		{byDay, byHour, requested(30, 31), "+24 ~0 -1 =0", 48},
-		{byHour, byDay, requested(40, 50), "+1 ~0 -24 =0", 50},
-		{"TumblingWindow(hour, 2)", "TumblingWindow(hour, 3)", requested(9, 9), "+2 ~0 -3 =0", 12},
-		{"site, HoppingWindow(hour, 3, 1)", "HoppingWindow(hour, 3, 1)", requested(9, 10), "+2 ~0 -2 =0", 10},
-		{byDay, byHour, Piece{Ends: windows.Between(hour(30), hour(31)), Requested: true}, "+0 ~0 -0 =0, kept 8 in 25..48", 31},
-		{byHour, "TumblingWindow(hour, 1, 'Asia/Kolkata')", requested(30, 31), "+3 ~0 -2 =0, kept 2 in 29..32", 31},
+		{earlier: byDay, current: byHour, piece: requested(30, 31), want: "+24 ~0 -1 =0", lastEnd: 48},
+		{earlier: byHour, current: byDay, piece: requested(40, 50), want: "+1 ~0 -24 =0", lastEnd: 50},
+		{earlier: "TumblingWindow(hour, 2)", current: "TumblingWindow(hour, 3)", piece: requested(9, 9), want: "+2 ~0 -3 =0", lastEnd: 12},
+		{earlier: "site, HoppingWindow(hour, 3, 1)", current: "HoppingWindow(hour, 3, 1)", piece: requested(9, 10), want: "+2 ~0 -2 =0", lastEnd: 10},
+		{earlier: byDay, current: byHour, piece: Piece{Ends: windows.Between(hour(30), hour(31)), Requested: true}, want: "+0 ~0 -0 =0, kept 8 in 25..48", lastEnd: 31},
+		{earlier: byHour, current: "TumblingWindow(hour, 1, 'Asia/Kolkata')", piece: requested(30, 31), want: "+3 ~0 -2 =0, kept 2 in 29..32", lastEnd: 31},
 	} {
 		r := started(t, sums(c.earlier), hourly(72, "a"))
 		o := r.expect(sums(c.current), c.piece, c.want)

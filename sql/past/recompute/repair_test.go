@@ -62,14 +62,14 @@ func TestRowsWithLostInputAreKept(t *testing.T) {
 		loss history.Loss
 		want string
 	}{
-		"expiry":                 {sums(byHour), lost(-99, 1.7, ""), "+0 ~1 -0 =7, kept 4 in 1..2"},
-		"a clock can be ahead":   {sums(byHour), lost(-99, 2, ""), "+0 ~0 -0 =6, kept 6 in 1..3"},
-		"the look back of HOLD":  {sums(byHour + " HOLD Duration(hour, 1)"), lost(-99, 1.7, ""), "+0 ~0 -0 =6, kept 6 in 1..3"},
-		"a later gap":            {sums(byHour), lost(4.2, 4.7, ""), "+0 ~1 -0 =9, kept 2 in 5..5"},
-		"another device":         {sums(byHour), lost(-99, 50, "b"), "+0 ~1 -0 =5, kept 6 in 1..6 b"},
-		"a device of the total":  {define(fmt.Sprintf(total, "")), lost(-99, 50, "b"), "+0 ~0 -0 =0, kept 6 in 1..6 b"},
-		"a device WHERE rejects": {define(fmt.Sprintf(total, "WHERE deviceId = 'a'")), lost(-99, 50, "b"), "+0 ~1 -0 =5"},
-		"a device without rows":  {sums(byHour), lost(-99, 50, "z"), "+0 ~1 -0 =11, kept 0 in 1..6 z"},
+		"expiry":                 {d: sums(byHour), loss: lost(-99, 1.7, ""), want: "+0 ~1 -0 =7, kept 4 in 1..2"},
+		"a clock can be ahead":   {d: sums(byHour), loss: lost(-99, 2, ""), want: "+0 ~0 -0 =6, kept 6 in 1..3"},
+		"the look back of HOLD":  {d: sums(byHour + " HOLD Duration(hour, 1)"), loss: lost(-99, 1.7, ""), want: "+0 ~0 -0 =6, kept 6 in 1..3"},
+		"a later gap":            {d: sums(byHour), loss: lost(4.2, 4.7, ""), want: "+0 ~1 -0 =9, kept 2 in 5..5"},
+		"another device":         {d: sums(byHour), loss: lost(-99, 50, "b"), want: "+0 ~1 -0 =5, kept 6 in 1..6 b"},
+		"a device of the total":  {d: define(fmt.Sprintf(total, "")), loss: lost(-99, 50, "b"), want: "+0 ~0 -0 =0, kept 6 in 1..6 b"},
+		"a device WHERE rejects": {d: define(fmt.Sprintf(total, "WHERE deviceId = 'a'")), loss: lost(-99, 50, "b"), want: "+0 ~1 -0 =5"},
+		"a device without rows":  {d: sums(byHour), loss: lost(-99, 50, "z"), want: "+0 ~1 -0 =11, kept 0 in 1..6 z"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r, readings := newRig(t), hourly(6, "a", "b")
