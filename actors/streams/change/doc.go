@@ -13,7 +13,8 @@
 // # Invariants
 //
 //   - Judge is a pure function. It reads no clock, no log and no settings.
-//   - Each change is judged twice: before anything is created for its actors, so that a refusal leaves no
-//     state behind, and again in the transaction, because another node may have changed the pipeline.
+//   - The change of a stored pipeline is judged twice: before anything is created for its actors, so that a
+//     refusal leaves no state behind, and again in the transaction, because another node may have changed
+//     the pipeline.
 //   - The transaction never waits for the log. It uses what step 2 has found there.
 package change

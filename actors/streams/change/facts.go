@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gemello/gemello/actors/partition/marks"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams"
@@ -72,6 +73,8 @@ type pending struct {
 	actors    pipeline.Names // the IDs of the stored actors, as the apply has found them
 	start     []int64        // the ends of the device log; nil unless def reads the devices
 	earlier   *earlierRuns   // nil if the definition is unchanged
+
+	unwritten []marks.Mark // set by the transaction: see absenceOf
 }
 
 // study looks at the log and the checkpoints for a pipeline that is about to be stored. It returns an

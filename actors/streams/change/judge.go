@@ -15,7 +15,7 @@ import (
 type Action int
 
 const (
-	// Keep leaves the runs as they are.
+	// Keep starts no new run. Without Facts.Courses, the cores still restart the queries that have changed.
 	Keep Action = iota
 	// Switch lets a new run take over from the old run, without a gap.
 	Switch
@@ -64,7 +64,7 @@ func (f *Facts) decide() (Verdict, error) {
 		return f.startInThePast(same)
 
 	case !f.exists():
-		// A new pipeline starts where its cores are, and needs no course.
+		// A new pipeline has one run that writes all rows, which needs no course.
 		return Verdict{Action: Keep}, nil
 
 	case f.How.Restart:
@@ -164,7 +164,7 @@ func (f *Facts) restart(same bool) Verdict {
 		return Verdict{Action: Keep}
 	}
 
-	// The rest of the course describes the input and the rows of the old queries.
+	// These fields describe the input and the rows of the old queries.
 	course.Origin, course.Began = nil, nil
 	course.Switched = time.Time{}
 	course.Gaps = nil

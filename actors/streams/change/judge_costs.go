@@ -23,8 +23,10 @@ func hasWindows(plan []*sql.Query) bool {
 // costsOf says what becomes of the stored pipeline's state.
 func (f *Facts) costsOf(action Action) (costs, losses []string) {
 	switch {
-	case action == Keep, f.Condition.NoSource, !hasWindows(f.Stored.Plan):
-	// No open window is affected.
+	case f.Condition.NoSource, !hasWindows(f.Stored.Plan):
+		// There are no open windows.
+	case action == Keep:
+		// The run goes on.
 	case action == Restart:
 		losses = append(losses, "the open windows of changed queries are dropped")
 	case reach.MovesRows(f.Stored.Plan, f.Next.Plan):

@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams/reach"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/sql/pipelinefile"
 	"github.com/gemello/gemello/windows"
@@ -238,6 +239,9 @@ func TestJudge(t *testing.T) {
 			if c.refusal != "" {
 				if !errors.Is(err, pipelines.ErrDefinition) || !strings.Contains(err.Error(), c.refusal) {
 					t.Fatalf("got %v, want a refusal with %q", err, c.refusal)
+				}
+				if faults := sql.SplitErrors(err); len(faults) != 1 && !c.temporary {
+					t.Errorf("the refusal splits into several faults: %q", faults)
 				}
 				if _, restartHelps := errors.AsType[*restartError](err); restartHelps == c.temporary {
 					t.Errorf("the refusal asks for a restart: %v", restartHelps)

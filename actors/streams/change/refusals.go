@@ -23,5 +23,8 @@ func needsRestart(pipeline, cause, remedy string) error {
 func (e *restartError) Error() string { return e.message }
 func (e *restartError) Unwrap() error { return pipelines.ErrDefinition }
 
-// invalid ends the message of a refusal with the text of pipelines.ErrDefinition.
-func invalid(refusal error) error { return fmt.Errorf("%w: %w", refusal, pipelines.ErrDefinition) }
+// invalid ends the message of a refusal with the text of pipelines.ErrDefinition. It wraps only the refusal,
+// because an error that wraps two errors looks like a list of faults.
+func invalid(refusal error) error {
+	return fmt.Errorf("%w: %s", refusal, pipelines.ErrDefinition.Error())
+}

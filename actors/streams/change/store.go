@@ -62,9 +62,8 @@ func (ed *Editor) keepOnce(ctx context.Context, a device.Audit, how How, defs []
 		ed.studyStamps(ctx, &changes[i])
 	}
 
-	var tx transaction
 	err = ed.Tables.PutWith(ctx, &a, uploads, func(values map[string][]byte, digests map[string]string) ([]settings.Entry, error) {
-		tx = transaction{audit: a, values: values, digests: digests}
+		tx := transaction{audit: a, values: values, digests: digests}
 		for i := range changes {
 			if err := ed.addChange(ctx, &tx, &changes[i], defs[i]); err != nil {
 				return nil, err
@@ -72,12 +71,25 @@ func (ed *Editor) keepOnce(ctx context.Context, a device.Audit, how How, defs []
 		}
 		return slices.Concat(tx.starts, tx.definitions, tx.resumed), nil
 	})
-	if err != nil || resource.RequestOf(ctx).DryRun || len(tx.unwritten) == 0 {
+	if err != nil || resource.RequestOf(ctx).DryRun {
 		return err
 	}
 
 	// The marks come last, because the leader drops those of an unknown pipeline.
-	if err := ed.catalog.AppendMarks(ctx, tx.unwritten); err != nil {
+	return ed.markUnwritten(ctx, changes)
+}
+
+// markUnwritten asks for a repair of the windows that pipelines have missed while they were deleted.
+func (ed *Editor) markUnwritten(ctx context.Context, changes []pending) error {
+	var unwritten []marks.Mark
+	for i := range changes {
+		unwritten = append(unwritten, changes[i].unwritten...)
+	}
+	if len(unwritten) == 0 {
+		return nil
+	}
+
+	if err := ed.catalog.AppendMarks(ctx, unwritten); err != nil {
 		return fmt.Errorf(`the pipeline is stored, but lacks the rows since its deletion; run "gemello pipeline repair": %w`, err)
 	}
 	return nil
@@ -145,7 +157,6 @@ type transaction struct {
 	starts      []settings.Entry // they come first: a node that sees a pipeline must see its start
 	definitions []settings.Entry
 	resumed     []settings.Entry // they come last, so that the state of an actor is never unused
-	unwritten   []marks.Mark     // see absenceOf
 }
 
 // addChange judges the change of one pipeline again, and adds its settings to a transaction.
@@ -163,9 +174,15 @@ func (ed *Editor) addChange(ctx context.Context, tx *transaction, c *pending, d 
 	}
 	tx.starts = append(tx.starts, origin...)
 
-	stored := ed.catalog.Stored(d.Name)
-	if stored.Actors != c.actors {
+	if ed.catalog.Stored(d.Name).Actors != c.actors {
 		return errStateReplaced
+	}
+
+	// The definition and the course must be of one version of the settings, and the catalog may have moved on.
+	old, found := tx.values[definition.Key]
+	var stored pipelines.Definition
+	if ed.Settings.ParsePipeline(old, &stored) != nil {
+		stored = pipelines.Definition{}
 	}
 	verdict, err := ed.judge(c, stored, tx.values[settings.PipelineCourse+d.Name])
 	if err != nil {
@@ -181,12 +198,11 @@ func (ed *Editor) addChange(ctx context.Context, tx *transaction, c *pending, d 
 	}
 
 	// An unchanged definition is written too, but is not audited.
-	old, found := tx.values[definition.Key]
 	switch {
 	case !found:
 		definition.Audit = catalog.PipelineAudit("create", d.Name, tx.audit)
 		unwritten, warnings := ed.absenceOf(c)
-		tx.unwritten = append(tx.unwritten, unwritten...)
+		c.unwritten = unwritten
 		effect.Warnings = append(effect.Warnings, warnings...)
 	case !bytes.Equal(old, definition.Value) || verdict.Course != nil:
 		definition.Audit = catalog.PipelineAudit("change", d.Name, tx.audit)
