@@ -71,6 +71,11 @@ func (l *Label) Rank() Rank {
 	return Rank{Version: l.Version, Revision: l.Revision, Part: l.Part, Incomplete: l.Incomplete}
 }
 
+// IsCorrection reports whether the row may correct what a reader has already seen of its window.
+func (l *Label) IsCorrection() bool {
+	return l.Repaired || l.Rewritten || l.Revision > 0
+}
+
 // Replaces reports whether the row replaces an earlier record with the same identity.
 func (l *Label) Replaces(earlier *Label) bool {
 	return !l.Loose && !earlier.Loose && l.Rank().Replaces(earlier.Rank())

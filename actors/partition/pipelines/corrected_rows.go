@@ -46,7 +46,7 @@ func (s *sourceRow) read(r *partition.Record, e *sql.Envelope) {
 	switch {
 	case s.label.Repaired || s.label.Withdrawn:
 		s.correction = repaired
-	case s.label.Revision > 0 || s.label.Rewritten:
+	case s.label.IsCorrection():
 		s.correction = revised
 	}
 }

@@ -53,5 +53,5 @@ func (ed *Editor) findCorrection(ctx context.Context, topic string, offsets []in
 
 func isCorrection(r *eventlog.Record) bool {
 	label, err := rowid.Parse(eventlog.HeaderValue(r, rowid.Header), r.Key)
-	return err == nil && (label.Repaired || label.Rewritten || label.Revision > 0)
+	return err == nil && label.IsCorrection()
 }
