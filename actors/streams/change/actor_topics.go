@@ -29,48 +29,90 @@ import (
 
 // assignActors gives each actor of a definition the ID of its state, and returns the topics of the new IDs.
 func (ed *Editor) assignActors(d *pipelines.Definition, restart bool) (missing []eventlog.TopicSpec, err error) {
-	if d.Functions == "" && d.Actors == "" && !d.Messages {
+	mayHaveActors := d.Functions != "" || d.Actors != "" || d.Messages
+	if !mayHaveActors {
 		return nil, nil
 	}
-	t, wrong := ed.catalog.Compile(d)
-	if wrong != nil {
-		return nil, nil //nolint:nilerr // A pipeline that cannot run keeps its state for the next apply.
+	plan := ed.catalog.Plan(d)
+	if plan == nil {
+		// A pipeline that cannot run keeps its state for the next apply.
+		return nil, nil
 	}
-	stored, ids := ed.catalog.Stored(d.Name), map[string]string{}
-	if stopped := ed.Settings.Get(settings.StoppedPipeline + d.Name); stopped != nil && stored.Name == "" {
-		if err := ed.Settings.ParsePipeline(stopped, &stored); err != nil {
+
+	stored, err := ed.storedOrStopped(d.Name)
+	if err != nil {
+		return nil, err
+	}
+	if !restart {
+		if err := ed.checkStateFits(&stored, d, plan); err != nil {
 			return nil, err
 		}
 	}
-	remedy := fmt.Sprintf(`to start without state, apply the pipeline with --restart; to keep the state, first save it with "gemello pipeline state %s --json", and load it afterwards with --set; `+
-		"a restart drops the rows that are waiting for an actor, so before you save the state, pause the input until the watermark has passed the last record", d.Name)
-	if d.Messages {
-		remedy = "to start without state, give the module another name"
-	}
-	if name := missingActor(&stored, t.Plan); name != "" && !restart {
-		return nil, needsRestart(d.Name, "the query no longer has actor."+name+", whose state would be deleted", remedy)
-	}
-	before, _ := ed.catalog.Compile(&stored) // a new pipeline has no queries
+
+	storedIDs := stored.Actors.Map()
+	ids := map[string]string{}
 	d.Actors = ""
-	for _, node := range sql.Actors(t.Plan) {
+	for _, node := range sql.Actors(plan) {
 		op := node.Actor()
-		id := stored.Actors.Map()[op.ID()]
-		fresh := restart || id == ""
-		if fresh {
-			var random [8]byte
-			_, _ = rand.Read(random[:]) // it never fails
-			id = hex.EncodeToString(random[:])
-		} else if old, err := sql.FindActor(before.Plan, op.ID()); err == nil {
-			if reason := ed.movesKeys(&stored, d, old, node); reason != "" {
-				return nil, needsRestart(d.Name, fmt.Sprintf("the state of %s cannot be kept, because %s", op.Function, reason), remedy)
-			}
+		id := storedIDs[op.ID()]
+		startsEmpty := restart || id == ""
+		if startsEmpty {
+			id = newStateID()
 		}
+
 		ids[op.ID()] = id
-		if d.Actors = pipeline.NamesOf(ids); fresh {
+		d.Actors = pipeline.NamesOf(ids) // ActorTopic reads the ID from d
+		if startsEmpty {
 			missing = append(missing, streams.ActorTopic(ed.Hub, ed.Group.Partitions, d, op))
 		}
 	}
 	return missing, nil
+}
+
+func newStateID() string {
+	var random [8]byte
+	_, _ = rand.Read(random[:]) // it never fails
+	return hex.EncodeToString(random[:])
+}
+
+// storedOrStopped returns the definition that holds the state of a pipeline's actors, or the zero definition.
+func (ed *Editor) storedOrStopped(name string) (d pipelines.Definition, err error) {
+	d = ed.catalog.Stored(name)
+	if stopped := ed.Settings.Get(settings.StoppedPipeline + name); stopped != nil && d.Name == "" {
+		err = ed.Settings.ParsePipeline(stopped, &d)
+	}
+	return d, err
+}
+
+// checkStateFits refuses a definition whose plan cannot take over the state of all stored actors.
+func (ed *Editor) checkStateFits(stored, d *pipelines.Definition, plan []*sql.Query) error {
+	if name := missingActor(stored, plan); name != "" {
+		return needsRestart(d.Name, "the query no longer has actor."+name+", whose state would be deleted", stateRemedy(d))
+	}
+
+	storedPlan := ed.catalog.Plan(stored)
+	storedIDs := stored.Actors.Map()
+	for _, node := range sql.Actors(plan) {
+		op := node.Actor()
+		old, err := sql.FindActor(storedPlan, op.ID())
+		if err != nil || storedIDs[op.ID()] == "" {
+			continue // the actor is new, or there is no old plan to compare
+		}
+
+		if reason := ed.movesKeys(stored, d, old, node); reason != "" {
+			return needsRestart(d.Name, fmt.Sprintf("the state of %s cannot be kept, because %s", op.Function, reason), stateRemedy(d))
+		}
+	}
+	return nil
+}
+
+// stateRemedy says how a user can apply a definition that does not fit the state of the stored actors.
+func stateRemedy(d *pipelines.Definition) string {
+	if d.Messages { // a deployment has no flag --restart
+		return "to start without state, give the module another name"
+	}
+	return fmt.Sprintf(`to start without state, apply the pipeline with --restart; to keep the state, first save it with "gemello pipeline state %s --json", and load it afterwards with --set; `+
+		"a restart drops the rows that are waiting for an actor, so before you save the state, pause the input until the watermark has passed the last record", d.Name)
 }
 
 // missingActor returns the name of an actor of a stored pipeline that the queries lack, or "".
@@ -88,8 +130,8 @@ func missingActor(stored *pipelines.Definition, queries []*sql.Query) string {
 func (ed *Editor) withoutActorLosses(defs []pipelines.Definition) (kept []pipelines.Definition) {
 	for _, d := range defs {
 		stored := ed.catalog.Stored(d.Name)
-		t, err := ed.catalog.Compile(&d)
-		if name := missingActor(&stored, t.Plan); err == nil && name != "" {
+		plan := ed.catalog.Plan(&d)
+		if name := missingActor(&stored, plan); plan != nil && name != "" {
 			ed.Group.Logger.Error("the configuration file removes or renames an actor, which would delete its state, so the pipeline stays unchanged; "+
 				"to make the change, run gemello pipeline apply with --restart", "pipeline", d.Name, "actor", name)
 			continue
@@ -102,17 +144,25 @@ func (ed *Editor) withoutActorLosses(defs []pipelines.Definition) (kept []pipeli
 // movesKeys says why an edit would give an actor other keys or sources, or move its keys to other cores. It returns ""
 // if the edit does none of that.
 func (ed *Editor) movesKeys(stored, d *pipelines.Definition, old, next *sql.Query) string {
-	a, b := old.Actor(), next.Actor()
-	switch n := ed.Group.Partitions; {
-	case !slices.EqualFunc(a.Keys, b.Keys, strings.EqualFold):
-		return fmt.Sprintf("its key changes from %s to %s", strings.Join(a.Keys, ", "), strings.Join(b.Keys, ", "))
-	case !slices.ContainsFunc(next.Leaves(), func(leaf *sql.Query) bool {
+	before, after := old.Actor(), next.Actor()
+	sharesSource := slices.ContainsFunc(next.Leaves(), func(leaf *sql.Query) bool {
 		return slices.ContainsFunc(old.Leaves(), func(o *sql.Query) bool { return o.Source == leaf.Source })
-	}):
+	})
+	behindShuffle := before.Device < 0
+	sameShuffle := stored.Shuffle == d.Shuffle && stored.ShuffleWidth(ed.Group.Partitions) == d.ShuffleWidth(ed.Group.Partitions)
+
+	switch {
+	case !slices.EqualFunc(before.Keys, after.Keys, strings.EqualFold):
+		return fmt.Sprintf("its key changes from %s to %s", strings.Join(before.Keys, ", "), strings.Join(after.Keys, ", "))
+
+	case !sharesSource:
 		return fmt.Sprintf("its position in %s says nothing about the new source %s", old.Source, next.Source)
-	case a.Device != b.Device:
+
+	case before.Device != after.Device:
+		// A key lives on the partition of its device, or else on a partition of the shuffle topic.
 		return "its new input would move its keys to other partitions"
-	case a.Device < 0 && (stored.ShuffleWidth(n) != d.ShuffleWidth(n) || stored.Shuffle != d.Shuffle):
+
+	case behindShuffle && !sameShuffle:
 		return "another shuffle_partitions would move its keys to other partitions"
 	}
 	return ""
@@ -123,14 +173,19 @@ func removedActors(before, d *pipelines.Definition) (list []pipeline.Warning) {
 	if before == nil {
 		return nil
 	}
-	for _, name := range slices.Sorted(maps.Keys(before.Actors.Map())) {
-		switch d.Actors.Map()[name] {
-		case before.Actors.Map()[name]:
+
+	oldIDs, newIDs := before.Actors.Map(), d.Actors.Map()
+	for _, name := range slices.Sorted(maps.Keys(oldIDs)) {
+		var message string
+		switch newIDs[name] {
+		case oldIDs[name]:
+			continue // the actor keeps its state
 		case "":
-			list = append(list, pipeline.Warning{Kind: pipeline.SourceWarning, Message: "the query no longer has actor." + name + ", so the state and timers of that actor are deleted, and so are any rows that were waiting for the actor"})
+			message = "the query no longer has actor." + name + ", so the state and timers of that actor are deleted, and so are any rows that were waiting for the actor"
 		default:
-			list = append(list, pipeline.Warning{Kind: pipeline.SourceWarning, Message: "the restart has cleared the state and timers of actor." + name})
+			message = "the restart has cleared the state and timers of actor." + name
 		}
+		list = append(list, pipeline.Warning{Kind: pipeline.SourceWarning, Message: message})
 	}
 	return list
 }
@@ -158,6 +213,7 @@ func (ed *Editor) SweepActors(ctx context.Context) error {
 		if version == swept && len(unused) == 0 {
 			continue
 		}
+
 		var err error
 		if unused, err = ed.DeleteActorTopics(ctx, unused); err == nil {
 			swept = version
@@ -175,18 +231,32 @@ func (ed *Editor) DeleteActorTopics(ctx context.Context, suspects []string) (unu
 	if err != nil || len(topics) == 0 {
 		return nil, err
 	}
+
+	// Another node may have stored a pipeline that uses one of the topics.
 	if err := ed.Settings.CatchUp(ctx); err != nil {
 		return nil, err
 	}
 	used, err := ed.Settings.ActorStates()
-	for i := 0; i < len(topics) && err == nil; i++ {
-		switch name := topics[i]; {
-		case used[strings.TrimPrefix(name, eventlog.ActorStatePrefix(ed.Hub))]:
+	if err != nil {
+		return nil, err
+	}
+
+	for _, name := range topics {
+		id := strings.TrimPrefix(name, eventlog.ActorStatePrefix(ed.Hub))
+		switch {
+		case used[id]:
+			// A run or a stopped pipeline has this state.
+
 		case slices.Contains(suspects, name):
-			err = ed.Log.DeleteTopics(ctx, name)
+			// The topic has been unused for longer than an apply takes.
+			if err := ed.Log.DeleteTopics(ctx, name); err != nil {
+				return unused, err
+			}
+
 		default:
+			// An apply may have created the topic, and not yet stored its definition.
 			unused = append(unused, name)
 		}
 	}
-	return unused, err
+	return unused, nil
 }

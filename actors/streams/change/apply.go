@@ -26,6 +26,7 @@ func (ed *Editor) ApplyPipelines(ctx context.Context, a device.Audit, defs ...pi
 // StorePipelines is ApplyPipelines with a say in where the pipelines start. It refuses an edit that
 // cannot be made without a gap, where ApplyPipelines restarts the query.
 func (ed *Editor) StorePipelines(ctx context.Context, a device.Audit, how How, defs ...pipelines.Definition) error {
+	// The transaction decides the versions again, so it needs those that were asked for.
 	how.rules = map[string]windows.Rules{}
 	for i := range defs {
 		how.rules[defs[i].Name] = defs[i].Rules
@@ -34,40 +35,52 @@ func (ed *Editor) StorePipelines(ctx context.Context, a device.Audit, how How, d
 	if err != nil {
 		return err
 	}
+
+	// A configuration file gets no answer, so its problems go to the node's log.
 	if how.lenient && a.Actor == ConfigurationActor {
 		defs = ed.withoutActorLosses(defs)
-		for _, d := range defs {
-			if warning := addedRepairWarning(new(ed.catalog.Stored(d.Name)), &d); warning != "" {
-				ed.Group.Logger.Warn("a pipeline may not do what you intended", "pipeline", d.Name, "warning", warning)
-			}
-		}
+		ed.logAddedRepairs(defs)
 	}
-	all := make([]int, len(defs))
-	for i := range defs {
-		all[i] = i
-		if err := cmp.Or(ed.checkUpgrade(&defs[i]), ed.checkRegistries(ctx, &defs[i])); err != nil {
-			return err
-		}
-	}
-	list := make([]catalog.Prepared, len(defs))
-	ed.catalog.FindTopics(ctx, defs, list, all, true) // before a topic is made for any of them
-	if err := firstRefusal(list); err != nil {
+
+	// All definitions must pass before a topic is created for any of them.
+	checked, err := ed.checkDefinitions(ctx, defs)
+	if err != nil {
 		return err
 	}
 	ed.correctKeys(defs)
+
 	if request := resource.RequestOf(ctx); request.DryRun {
 		for i := range defs {
-			effect := request.Effect(resource.Pipeline.Named(defs[i].Name))
-			for _, text := range pipeline.Texts(list[i].Warnings) {
-				effect.Warnings = append(effect.Warnings, effect.Title()+": "+text)
-			}
+			addWarnings(request.Effect(resource.Pipeline.Named(defs[i].Name)), checked[i].Warnings)
 		}
 		return ed.dryRun(ctx, a, how, defs)
 	}
+
 	if err := firstRefusal(ed.catalog.Prepare(ctx, defs, true)); err != nil {
 		return err
 	}
 	return ed.keepPipelines(ctx, a, how, defs)
+}
+
+// checkDefinitions returns the plans and warnings of definitions, or the first refusal. It creates no topic.
+func (ed *Editor) checkDefinitions(ctx context.Context, defs []pipelines.Definition) ([]catalog.Prepared, error) {
+	all := make([]int, len(defs))
+	for i := range defs {
+		all[i] = i
+		if err := cmp.Or(ed.checkUpgrade(&defs[i]), ed.checkRegistries(ctx, &defs[i])); err != nil {
+			return nil, err
+		}
+	}
+
+	list := make([]catalog.Prepared, len(defs))
+	ed.catalog.FindTopics(ctx, defs, list, all, true)
+	return list, firstRefusal(list)
+}
+
+func addWarnings(effect *resource.Effect, warnings []pipeline.Warning) {
+	for _, text := range pipeline.Texts(warnings) {
+		effect.Warnings = append(effect.Warnings, effect.Title()+": "+text)
+	}
 }
 
 // Applied is a pipeline that was just applied.
@@ -83,15 +96,44 @@ type Applied struct {
 // have switched to the pipelines, or says in Starts that they have not. The result leaves out
 // pipelines that were deleted meanwhile, and is empty after a dry run.
 func (ed *Editor) ApplyAs(ctx context.Context, a device.Audit, how How, defs ...pipelines.Definition) ([]Applied, error) {
-	if err := ed.Settings.CatchUpShared(ctx); err != nil { // the client may have its ETag from another node
+	if err := ed.checkRequest(ctx, defs); err != nil {
 		return nil, err
 	}
+	before, err := ed.currentRuns()
+	if err != nil {
+		return nil, err
+	}
+
+	if err := ed.StorePipelines(ctx, a, how, defs...); err != nil || resource.RequestOf(ctx).DryRun {
+		return nil, err
+	}
+	if defs, err = ed.asStored(defs, how); err != nil {
+		return nil, err
+	}
+
+	unconfirmed := ed.awaitApplied(ctx, defs)
+	return ed.reportApplied(ctx, how, before, defs, unconfirmed), nil
+}
+
+// checkRequest checks the preconditions of a client's request, and the formats of its definitions.
+func (ed *Editor) checkRequest(ctx context.Context, defs []pipelines.Definition) error {
+	// The client may have its ETag from another node.
+	if err := ed.Settings.CatchUpShared(ctx); err != nil {
+		return err
+	}
+
 	for i := range defs {
-		name := defs[i].Name
-		if err := cmp.Or(collection(ed).Check(ctx, name, ed.Settings.Get(settings.Pipeline+name)), ed.checkFormat(&defs[i])); err != nil {
-			return nil, err
+		d := &defs[i]
+		stored := ed.Settings.Get(settings.Pipeline + d.Name)
+		if err := cmp.Or(collection(ed).Check(ctx, d.Name, stored), ed.checkFormat(d)); err != nil {
+			return err
 		}
 	}
+	return nil
+}
+
+// currentRuns returns the stored definitions, each with the number of its current run.
+func (ed *Editor) currentRuns() ([]pipelines.Definition, error) {
 	stored, _, err := ed.Settings.Pipelines()
 	if err != nil {
 		return nil, err
@@ -100,49 +142,71 @@ func (ed *Editor) ApplyAs(ctx context.Context, a device.Audit, how How, defs ...
 	if err != nil {
 		return nil, err
 	}
-	before := make(map[string]*pipelines.Definition, len(stored))
+
 	for i := range stored {
-		before[stored[i].Name] = &stored[i]
 		if course := courses[stored[i].Name]; course != nil {
 			stored[i].Run = course.Current.Number
 		}
 	}
-	if err := ed.StorePipelines(ctx, a, how, defs...); err != nil || resource.RequestOf(ctx).DryRun {
-		return nil, err
-	}
-	if defs, err = ed.withRules(defs, how); err != nil {
-		return nil, err
-	}
-	ed.correctKeys(defs)
-	var version uint64
-	for i := range defs {
-		defs[i] = catalog.WithoutRows(defs[i])
-		version = max(version, ed.Settings.Written(settings.Pipeline+defs[i].Name))
-	}
-	unconfirmed := ed.runner.AwaitSwitch(ctx, defs, max(version, ed.awaitDecisions(ctx, defs)))
-	ed.awaitCatchUp(ctx, defs)
-	var list []Applied
-	seen := streams.Reports{}
-	others := slices.DeleteFunc(slices.Clone(stored), func(o pipelines.Definition) bool {
-		return slices.ContainsFunc(defs, func(d pipelines.Definition) bool { return d.Name == o.Name })
-	})
-	for _, d := range defs {
-		if ed.Settings.Get(settings.Pipeline+d.Name) != nil {
-			s := ed.runner.PipelineStatus(ctx, d, seen)
-			s.Warnings = slices.Concat(s.Warnings, ed.runner.ReaderWarnings(&d, others), removedActors(before[d.Name], &d))
-			one := Applied{Status: s, Starts: ed.starts(ctx, &s, before[d.Name], unconfirmed), Changes: changedSettings(before[d.Name], &d)}
-			if how.backfills() {
-				one.Warnings, one.Corrected = streams.WithWarning(s.Warnings, ed.shortLogWarning(&d, how)), ed.correctedSource(ctx, &d)
-			} else {
-				one.Warnings = streams.WithWarning(s.Warnings, addedRepairWarning(before[d.Name], &d))
-			}
-			list = append(list, one)
-		}
-	}
-	return list, nil
+	return stored, nil
 }
 
-// firstRefusal returns why pipelines can't be applied. One whose source is not there yet can.
+// asStored returns definitions in the form in which StorePipelines has just stored them.
+func (ed *Editor) asStored(defs []pipelines.Definition, how How) ([]pipelines.Definition, error) {
+	defs, err := ed.withRules(defs, how)
+	if err != nil {
+		return nil, err
+	}
+
+	ed.correctKeys(defs)
+	for i := range defs {
+		defs[i] = catalog.WithoutRows(defs[i])
+	}
+	return defs, nil
+}
+
+// reportApplied describes the pipelines that an apply has stored. before has all pipelines from before the apply.
+func (ed *Editor) reportApplied(ctx context.Context, how How, before, defs []pipelines.Definition, unconfirmed map[string]bool) (list []Applied) {
+	others := slices.DeleteFunc(slices.Clone(before), func(o pipelines.Definition) bool { return findNamed(defs, o.Name) != nil })
+	reports := streams.Reports{}
+
+	for _, d := range defs {
+		if ed.Settings.Get(settings.Pipeline+d.Name) == nil {
+			continue // another request has deleted the pipeline
+		}
+
+		replaced := findNamed(before, d.Name)
+		status := ed.runner.PipelineStatus(ctx, d, reports)
+		status.Warnings = slices.Concat(status.Warnings, ed.runner.ReaderWarnings(&d, others), removedActors(replaced, &d))
+		applied := Applied{
+			Status:  status,
+			Starts:  ed.starts(ctx, &status, replaced, unconfirmed),
+			Changes: changedSettings(replaced, &d),
+		}
+
+		if how.backfills() {
+			// A backfill writes the past rows itself, but its input may be incomplete or outdated.
+			applied.Warnings = streams.WithWarning(applied.Warnings, ed.shortLogWarning(&d, how))
+			applied.Corrected = ed.correctedSource(ctx, &d)
+		} else {
+			applied.Warnings = streams.WithWarning(applied.Warnings, addedRepairWarning(replaced, &d))
+		}
+		list = append(list, applied)
+	}
+	return list
+}
+
+// findNamed returns the first definition with a name, or nil.
+func findNamed(defs []pipelines.Definition, name string) *pipelines.Definition {
+	for i := range defs {
+		if defs[i].Name == name {
+			return &defs[i]
+		}
+	}
+	return nil
+}
+
+// firstRefusal returns why pipelines cannot be applied. A missing source is no reason: the pipeline waits for it.
 func firstRefusal(list []catalog.Prepared) error {
 	for i := range list {
 		if err := list[i].Err; err != nil && !errors.Is(err, catalog.ErrNoSource) {

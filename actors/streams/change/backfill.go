@@ -1,7 +1,6 @@
 package change
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,81 +12,131 @@ import (
 	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/actors/streams/reach"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
 )
 
-// planBackfill returns the course of a pipeline that starts in the past (semantics 10.8). A source
-// that does not exist yet needs no start: its cores will begin with its oldest record.
+// backfill is a start in the past while it is being planned.
+type backfill struct {
+	def    *pipelines.Definition
+	plan   []*sql.Query
+	how    How
+	needed windows.Tick // records after this time can affect the requested rows
+
+	course  settings.Course
+	began   windows.Tick              // see settings.Course.Began
+	missing map[string][]windows.Span // the times of the input that the run will not read, by topic
+}
+
+// planBackfill returns the course of a pipeline that starts in the past (semantics 10.8).
 func (ed *Editor) planBackfill(ctx context.Context, d *pipelines.Definition, how How) (settings.Course, error) {
-	t, err := ed.catalog.Compile(d)
+	compiled, err := ed.catalog.Compile(d)
 	if err != nil {
 		return settings.Course{}, err
 	}
+
 	now := ed.Group.Clocks().Stamp
-	course := settings.Course{Backfilled: now, Origin: map[string][]int64{}, Current: settings.Run{Starts: map[string][]settings.RunStart{}}}
-	began, needed := windows.MinTick, windows.MinTick
+	b := backfill{def: d, plan: compiled.Plan, how: how, needed: windows.MinTick, missing: map[string][]windows.Span{}}
+	b.course = settings.Course{
+		Backfilled: now,
+		Origin:     map[string][]int64{},
+		Current:    settings.Run{Starts: map[string][]settings.RunStart{}},
+	}
+
+	firstRow := windows.MinTick
 	if !how.FromStart {
 		if how.From.After(now.Add(reach.ClockSlack.Duration())) {
-			return course, fmt.Errorf("pipeline %q: --from %s is in the future; give an earlier time, or leave out --from%.0w",
+			return settings.Course{}, fmt.Errorf("pipeline %q: --from %s is in the future; give an earlier time, or leave out --from%.0w",
 				d.Name, how.From.UTC().Format(time.RFC3339), pipelines.ErrDefinition)
 		}
-		course.From = new(windows.TickOf(how.From))
-		needed = reach.OldestNeeded(t.Plan, *course.From-1)
-		began = needed
+		firstRow = windows.TickOf(how.From)
+		b.course.From = &firstRow
+		b.needed = reach.OldestNeeded(b.plan, firstRow-1)
 	}
-	missing := map[string][]windows.Span{}
-	if len(how.Imported) > 0 && ed.catalog.ObstacleToRepair(d) == nil { // no row of any other pipeline counts imports
-		missing[ed.Topics.DeviceLog] = slices.Clone(how.Imported)
+
+	// Only a repair reads imported readings, so no row of a pipeline that cannot be repaired counts them.
+	if len(how.Imported) > 0 && ed.catalog.ObstacleToRepair(d) == nil {
+		b.missing[ed.Topics.DeviceLog] = slices.Clone(how.Imported)
 	}
-	for _, topic := range t.SourceTopics() {
-		there, err := ed.Log.Offsets(ctx, topic)
-		if errors.Is(err, eventlog.ErrNoTopic) {
-			continue
-		}
-		if err != nil {
-			return course, err
-		}
-		offsets, err := ed.catalog.OffsetsFor(ctx, d, t.Plan, topic, needed, there)
-		if err != nil {
-			return course, err
-		}
-		lost, err := ed.deletedUpTo(ctx, topic, offsets, there)
-		if err != nil {
-			return course, err
-		}
-		if topic == ed.Topics.DeviceLog {
-			wanted := slices.Clone(offsets)
-			since, err := ed.keepToTwinHistory(ctx, d, how, offsets, there)
-			if err != nil {
-				return course, err
-			}
-			skipped, err := ed.newestMessage(ctx, wanted, offsets, there)
-			if err != nil {
-				return course, err
-			}
-			began, lost = max(began, since), max(lost, skipped)
-		}
-		if lost > windows.MinTick {
-			missing[topic] = append(missing[topic], windows.Between(windows.MinTick, lost))
-		}
-		retained, err := ed.catalog.RetainedSince(ctx, topic, offsets, there)
-		if err != nil {
-			return course, err
-		}
-		began, course.Origin[topic] = max(began, retained), offsets
-		for p, offset := range offsets {
-			start := settings.RunStart{Offset: offset, End: max(offset, there[int32(p)].Stable)}
-			if d.Arrival == "read" { // the history is first read now
-				start.Arrival, start.ArrivalFrom = new(windows.TickOf(now)), offset
-			}
-			course.Current.Starts[topic] = append(course.Current.Starts[topic], start)
+
+	b.began = b.needed
+	for _, topic := range compiled.SourceTopics() {
+		if err := ed.addSource(ctx, &b, topic); err != nil {
+			return settings.Course{}, err
 		}
 	}
-	course.Began = &began
-	if cut := ed.cutRows(t.Plan, missing, *cmp.Or(course.From, new(windows.MinTick))); len(cut) > 0 {
-		course.Current.Partial, course.Current.SkipsPartial = cut, true
+	b.course.Began = new(b.began)
+
+	if cut := ed.cutRows(b.plan, b.missing, firstRow); len(cut) > 0 {
+		b.course.Current.Partial = cut
+		b.course.Current.SkipsPartial = true
 	}
-	return course, nil
+	return b.course, nil
+}
+
+// addSource finds where a backfill starts in a topic, and which input it lacks there.
+func (ed *Editor) addSource(ctx context.Context, b *backfill, topic string) error {
+	there, err := ed.Log.Offsets(ctx, topic)
+	if errors.Is(err, eventlog.ErrNoTopic) {
+		// A source that does not exist yet needs no start: its cores will begin with its oldest record.
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+
+	offsets, err := ed.catalog.OffsetsFor(ctx, b.def, b.plan, topic, b.needed, there)
+	if err != nil {
+		return err
+	}
+	lost, err := ed.deletedUpTo(ctx, topic, offsets, there)
+	if err != nil {
+		return err
+	}
+
+	// The run skips the messages from before the twin history, so they count as lost too.
+	if topic == ed.Topics.DeviceLog {
+		wanted := slices.Clone(offsets)
+		since, err := ed.keepToTwinHistory(ctx, b.def, b.how, offsets, there)
+		if err != nil {
+			return err
+		}
+		b.began = max(b.began, since)
+
+		skipped, err := ed.newestMessage(ctx, wanted, offsets, there)
+		if err != nil {
+			return err
+		}
+		lost = max(lost, skipped)
+	}
+	if lost > windows.MinTick {
+		b.missing[topic] = append(b.missing[topic], windows.Between(windows.MinTick, lost))
+	}
+
+	retained, err := ed.catalog.RetainedSince(ctx, topic, offsets, there)
+	if err != nil {
+		return err
+	}
+	b.began = max(b.began, retained)
+
+	b.startAt(topic, offsets, there)
+	return nil
+}
+
+// startAt adds the first offsets of a topic to the course.
+func (b *backfill) startAt(topic string, offsets []int64, there map[int32]eventlog.Range) {
+	b.course.Origin[topic] = offsets
+
+	run := &b.course.Current
+	for p, offset := range offsets {
+		start := settings.RunStart{Offset: offset, End: max(offset, there[int32(p)].Stable)}
+		if b.def.Arrival == "read" {
+			// The old records are first read by the backfill, so they all arrive at its time.
+			start.Arrival = new(windows.TickOf(b.course.Backfilled))
+			start.ArrivalFrom = offset
+		}
+		run.Starts[topic] = append(run.Starts[topic], start)
+	}
 }
 
 // keepToTwinHistory refuses a start with messages before the twin history, and moves offsets that are
@@ -98,14 +147,20 @@ func (ed *Editor) keepToTwinHistory(ctx context.Context, d *pipelines.Definition
 	if err != nil || history == nil {
 		return began, err
 	}
-	var first map[int32]int64
+
+	var requested map[int32]int64 // nil stands for the oldest records
 	if !how.FromStart {
-		if first, err = ed.Log.OffsetsSince(ctx, ed.Topics.DeviceLog, how.From); err != nil {
+		if requested, err = ed.Log.OffsetsSince(ctx, ed.Topics.DeviceLog, how.From); err != nil {
 			return began, err
 		}
 	}
+
 	for p, from := range history {
-		uncovered, err := ed.Log.FirstMatch(ctx, ed.Topics.DeviceLog, int32(p), max(first[int32(p)], there[int32(p)].Start), min(from, there[int32(p)].Stable), catalog.IsTelemetry)
+		// A message between the requested start and the history would have no twin.
+		partition := int32(p)
+		start := max(requested[partition], there[partition].Start)
+		end := min(from, there[partition].Stable)
+		uncovered, err := ed.Log.FirstMatch(ctx, ed.Topics.DeviceLog, partition, start, end, catalog.IsTelemetry)
 		if err != nil {
 			return began, err
 		}
@@ -113,8 +168,10 @@ func (ed *Editor) keepToTwinHistory(ctx context.Context, d *pipelines.Definition
 			return began, fmt.Errorf("pipeline %q: the query reads $twin, but the twin history begins at %s, because the hub keeps it only while a query needs it; "+
 				"give --from a later time, or leave it out: %w", d.Name, since.UTC().Add(time.Second).Format(time.RFC3339), pipelines.ErrDefinition)
 		}
+
 		if offsets[p] < from {
-			offsets[p], began = from, windows.TickOf(since)
+			offsets[p] = from
+			began = windows.TickOf(since)
 		}
 	}
 	return began, nil

@@ -25,44 +25,74 @@ import (
 // other partitions their rows. If the fullest partition shows that records expire by age, the retention is
 // the bound for a quiet partition.
 func (ed *Editor) deletedUpTo(ctx context.Context, topic string, offsets []int64, there map[int32]eventlog.Range) (windows.Tick, error) {
+	cut := cutPartitions(offsets, there)
+	if len(cut) == 0 {
+		return windows.MinTick, nil
+	}
+
 	size := func(p int32) int64 { return there[p].Stable - there[p].Start }
-	var cut []int32
 	var fullest int32
 	for p := range int32(len(offsets)) {
-		if start := there[p].Start; start > 0 && offsets[p] <= start {
-			cut = append(cut, p)
-		}
 		if size(p) > size(fullest) {
 			fullest = p
 		}
 	}
-	if len(cut) == 0 {
-		return windows.MinTick, nil
-	}
-	witness, err := ed.catalog.OldestArrival(ctx, topic, fullest, there[fullest])
+	oldestInFullest, err := ed.catalog.OldestArrival(ctx, topic, fullest, there[fullest])
 	if err != nil {
 		return 0, err
 	}
-	expired, byAge := windows.MinTick, false
-	configs, _ := ed.Log.DescribeConfigs(ctx, topic) // without the retention, more rows are left out
-	now := windows.TickOf(ed.Group.Clocks().Stamp)
-	if ms, known := configs[topic].Number(eventlog.ConfigRetention); known && ms >= 0 && ms < now.Millis() {
-		retention := windows.TickOfMillis(ms)
-		expired = now - retention
-		byAge = witness <= expired+retention/10
-	}
+	expired, expiresByAge := ed.expiryOf(ctx, topic, oldestInFullest)
+
 	lost := windows.MinTick
 	for _, p := range cut {
-		oldest, err := ed.catalog.OldestArrival(ctx, topic, p, there[p])
+		bound, err := ed.catalog.OldestArrival(ctx, topic, p, there[p])
 		if err != nil {
 			return 0, err
 		}
-		if oldest == windows.MaxTick || (byAge && size(p) < size(fullest)/2) {
-			oldest = min(oldest, expired)
+
+		empty := bound == windows.MaxTick
+		quiet := size(p) < size(fullest)/2
+		switch {
+		case empty:
+			// No record is left, so only the retention gives a bound.
+			bound = expired
+		case quiet && expiresByAge:
+			// The time between the retention's limit and the oldest record was a pause, and not a loss.
+			bound = min(bound, expired)
 		}
-		lost = max(lost, oldest)
+		lost = max(lost, bound)
 	}
 	return lost, nil
+}
+
+// cutPartitions returns the partitions in which the log has deleted the records just before the offsets.
+func cutPartitions(offsets []int64, there map[int32]eventlog.Range) (cut []int32) {
+	for p := range int32(len(offsets)) {
+		if start := there[p].Start; start > 0 && offsets[p] <= start {
+			cut = append(cut, p)
+		}
+	}
+	return cut
+}
+
+// expiryOf returns the time up to which the records of a topic are older than its retention, or MinTick.
+// byAge says that the retention explains where the fullest partition begins.
+func (ed *Editor) expiryOf(ctx context.Context, topic string, oldestInFullest windows.Tick) (expired windows.Tick, byAge bool) {
+	configs, _ := ed.Log.DescribeConfigs(ctx, topic) // without the retention, only the oldest records give bounds
+	now := windows.TickOf(ed.Group.Clocks().Stamp)
+	ms, known := configs[topic].Number(eventlog.ConfigRetention)
+	unlimited := ms < 0 || ms >= now.Millis()
+	if !known || unlimited {
+		return windows.MinTick, false
+	}
+
+	retention := windows.TickOfMillis(ms)
+	expired = now - retention
+
+	// Even the fullest partition has pauses, so its oldest record can be a little newer than the limit. A tenth
+	// is a rule of thumb. A longer gap suggests that a size limit or a user has deleted newer records too.
+	longestPause := retention / 10
+	return expired, oldestInFullest <= expired+longestPause
 }
 
 // newestMessage returns the arrival time of the newest message between two offsets of each partition of the
@@ -87,14 +117,18 @@ func (ed *Editor) newestMessage(ctx context.Context, from, to []int64, there map
 func (ed *Editor) cutRows(queries []*sql.Query, missing map[string][]windows.Span, from windows.Tick) map[int]windows.Span {
 	cut := map[int]windows.Span{}
 	for i, q := range queries {
-		if _, slides := q.Operator.(sql.Sliding); !slides && reach.RowWindow(q) == nil {
+		_, slides := q.Operator.(sql.Sliding)
+		hasKnownInput := slides || reach.RowWindow(q) != nil
+		if !hasKnownInput {
 			continue
 		}
 
 		for _, leaf := range sql.Leaves(q.Parts()) {
 			for _, times := range missing[ed.catalog.SourceTopic(leaf)] {
-				if until := reach.SwitchAfterLoss(q.Parts(), q.Parts(), times.Last(), times.Last()); until >= from {
-					cut[i] = cut[i].Join(windows.Between(times.First(), until))
+				// The last row that needs a missing record is where an edit could first switch.
+				lastRow := reach.SwitchAfterLoss(q.Parts(), q.Parts(), times.Last(), times.Last())
+				if lastRow >= from {
+					cut[i] = cut[i].Join(windows.Between(times.First(), lastRow))
 				}
 			}
 		}
@@ -105,27 +139,35 @@ func (ed *Editor) cutRows(queries []*sql.Query, missing map[string][]windows.Spa
 // shortLogWarning returns what a backfill that was just applied lacks, and how to get those rows, or "".
 func (ed *Editor) shortLogWarning(d *pipelines.Definition, how How) string {
 	course := ed.Settings.Course(d.Name)
-	t, _ := ed.catalog.Compile(d) // it was compiled before it was applied
-	from, needed := "TIME", windows.MinTick
+	from := "TIME"
+	needed := windows.MinTick
 	if course.From != nil {
-		from, needed = course.From.Time().UTC().Format(time.RFC3339), reach.FirstInput(t.Plan, *course.From-1)
+		from = course.From.Time().UTC().Format(time.RFC3339)
+		needed = reach.FirstInput(ed.catalog.Plan(d), *course.From-1)
 	}
+
+	isNeeded := func(times windows.Span) bool { return times.Last() >= needed }
+	lacksImports := ed.catalog.Reads(d, ed.Topics.DeviceLog) && slices.ContainsFunc(how.Imported, isNeeded)
+	beginsTooLate := course.Began != nil && *course.Began > needed
+
 	var text string
 	switch {
-	case ed.catalog.Reads(d, ed.Topics.DeviceLog) && slices.ContainsFunc(how.Imported, func(times windows.Span) bool { return times.Last() >= needed }):
+	case lacksImports:
 		text = "--from reads only the log, which lacks the imported readings"
-	case course.Current.SkipsPartial, course.Began != nil && *course.Began > needed:
+	case course.Current.SkipsPartial, beginsTooLate:
 		text = "--from reads only the log, which does not reach back far enough"
 	default:
 		return ""
 	}
+
 	if course.Current.SkipsPartial {
-		until := windows.MinTick
+		last := windows.MinTick
 		for _, rows := range course.Current.Partial {
-			until = max(until, rows.Until)
+			last = max(last, rows.Last())
 		}
-		text += fmt.Sprintf(", so the pipeline leaves out the windows that could be incomplete, up to %s", until.Time().UTC().Format(time.RFC3339))
+		text += fmt.Sprintf(", so the pipeline leaves out the windows that could be incomplete, up to %s", last.Time().UTC().Format(time.RFC3339))
 	}
+
 	if err := ed.catalog.ObstacleToRepair(d); err != nil {
 		return fmt.Sprintf(`%s; "gemello pipeline repair" cannot compute the rows from the history, because %v`, text, err)
 	}

@@ -12,37 +12,46 @@ import (
 // partitions. A writer with GROUP BY deviceId, sensor does that, so a reader with GROUP BY deviceId would
 // write one row for each partition. The writer may be stored already, or be among the definitions.
 func (ed *Editor) correctKeys(defs []pipelines.Definition) {
-	var writers map[string]*sql.Query
+	var writers map[string]*sql.Query // found on demand, because that compiles all pipelines
 	for i := range defs {
 		d := &defs[i]
-		t, _ := ed.catalog.Compile(d) // a definition that does not compile has no leaves
-		for _, leaf := range sql.Leaves(t.Plan) {
-			if leaf.TimeColumn == "" || leaf.FromDevices || d.Rules.OrNewest() < windows.Rules5 {
+		if d.Rules.OrNewest() < windows.Rules5 {
+			continue // a pipeline with older rules must keep its rows
+		}
+
+		for _, leaf := range sql.Leaves(ed.catalog.Plan(d)) {
+			mayFollowWriter := leaf.TimeColumn != "" && !leaf.FromDevices
+			if !mayFollowWriter {
 				continue
 			}
+
 			if writers == nil {
 				writers = ed.writersWith(defs)
 			}
-			if !readsCompoundKeys(leaf, writers) {
-				continue
-			}
-			keyless := *d
-			keyless.Key = "none"
-			_, before, _ := ed.growth.CountShuffles(*d, leaf.Source)
-			if _, after, _ := ed.growth.CountShuffles(keyless, leaf.Source); after > before {
-				*d = keyless
+			if readsCompoundKeys(leaf, writers) && ed.keySavesShuffle(*d, leaf.Source) {
+				d.Key = noKey
 			}
 		}
 	}
 }
 
+// noKey is the value of the setting key for a source whose partitions say nothing about its groups.
+const noKey = "none"
+
+// keySavesShuffle reports whether the queries over a topic would need more shuffles without the definition's key.
+func (ed *Editor) keySavesShuffle(d pipelines.Definition, topic string) bool {
+	_, withKey, _ := ed.growth.CountShuffles(d, topic)
+	d.Key = noKey
+	_, withoutKey, _ := ed.growth.CountShuffles(d, topic)
+	return withoutKey > withKey
+}
+
 // writersWith returns a query that writes each topic once some definitions have been applied.
 func (ed *Editor) writersWith(defs []pipelines.Definition) map[string]*sql.Query {
-	stored, _, _ := ed.Settings.Pipelines() // Reconcile reports damaged settings
+	stored, _, _ := ed.Settings.Pipelines() // streams.Runner.Reconcile reports damaged settings
 	writers := map[string]*sql.Query{}
 	for _, d := range slices.Concat(stored, defs) {
-		t, _ := ed.catalog.Compile(&d)
-		for _, q := range t.Plan {
+		for _, q := range ed.catalog.Plan(&d) {
 			writers[q.Into] = q
 		}
 	}

@@ -17,23 +17,29 @@ func changedSettings(before, d *pipelines.Definition) (list []string) {
 	if before == nil {
 		return nil
 	}
+
 	was, is := before.EnsureDefaults(), d.EnsureDefaults()
-	if was.HasDelay() && is.HasDelay() { // one line instead of two
+	if was.HasDelay() && is.HasDelay() {
+		// The setting delay stands for both tolerances, so report one change instead of two.
 		was.Delay, is.Delay = duration.Format(was.Late.Duration()), duration.Format(is.Late.Duration())
 		was.Late, was.OutOfOrder = is.Late, is.OutOfOrder
 	}
+
 	old, next := reflect.ValueOf(was), reflect.ValueOf(is)
 	for i := range old.NumField() {
 		tag := old.Type().Field(i).Tag
-		if tag.Get("usage") == "" || old.Field(i).Equal(next.Field(i)) {
+		isSetting := tag.Get("usage") != ""
+		if !isSetting || old.Field(i).Equal(next.Field(i)) {
 			continue
 		}
+
 		text := tag.Get("yaml") + " changed"
 		if from, to := settingText(old.Field(i)), settingText(next.Field(i)); from != to {
 			text += " from " + from + " to " + to
 		}
 		list = append(list, text)
 	}
+
 	if d.Repair != 0 && before.Rules.OrNewest() < windows.Rules6 {
 		list = append(list, fmt.Sprintf("the SQL rules changed from version %d to %d, which repair needs", before.Rules, d.Rules))
 	}

@@ -3,7 +3,6 @@ package change
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
@@ -17,7 +16,7 @@ import (
 
 // Checked is what would happen if a definition were applied.
 type Checked struct {
-	Err           error // why it can't; several as errors.Join has them
+	Err           error // why the definition would be refused; it may join several errors
 	Warnings      []pipeline.Warning
 	Sources, Into []string
 	// KeepsWindows says that a pipeline of the name runs, and its open windows go on.
@@ -32,59 +31,81 @@ func (ed *Editor) Check(ctx context.Context, d pipelines.Definition) (Checked, e
 	if err != nil {
 		return Checked{}, err
 	}
-	stored := ed.catalog.Stored(d.Name)
-	if d.Rules, err = ed.rulesFor(d, stored, How{}); err != nil {
+	if d, err = ed.completed(d, How{}); err != nil {
 		return Checked{}, err
 	}
-	d.Actors, d.Shuffle, d.ShufflePartitions = stored.Actors, stored.Shuffle, ed.shufflePartitionsFor(&d, &stored)
-	noData := ed.catalog.CheckReferences(&d)
-	d = catalog.WithoutRows(d.EnsureDefaults())
+
+	noData := ed.catalog.CheckReferences(&d) // while d has its rows
+	d = catalog.WithoutRows(d)
 	if !slices.Contains(defs, d) {
-		defer ed.catalog.Forget(d) // there can be one for each key that somebody types
+		// An editor may send a draft for each keystroke, which would fill the cache of plans.
+		defer ed.catalog.Forget(d)
 	}
-	list := make([]catalog.Prepared, 1)
-	ed.catalog.FindTopics(ctx, []pipelines.Definition{d}, list, []int{0}, true)
+
+	draft := []pipelines.Definition{d}
+	prepared := make([]catalog.Prepared, 1)
+	ed.catalog.FindTopics(ctx, draft, prepared, []int{0}, true)
 	if err := ctx.Err(); err != nil {
 		return Checked{}, err
 	}
-	var c Checked
-	if c.Err = list[0].Err; errors.Is(c.Err, catalog.ErrNoSource) {
-		c.Err = nil // a remark says so
-	}
+
+	// A missing source is no refusal, and is reported among the warnings.
+	c := Checked{Err: firstRefusal(prepared), Sources: prepared[0].SourceTopics(), Into: resultTopics(prepared[0].Topics)}
 	if c.Err == nil {
 		c.Err = cmp.Or(ed.checkFormat(&d), ed.checkUpgrade(&d), noData)
-	}
-	for _, q := range list[0].Topics {
-		if !slices.Contains(c.Sources, q.Source) {
-			c.Sources = append(c.Sources, q.Source)
-		}
-		if !slices.Contains(c.Into, q.Into) {
-			c.Into = append(c.Into, q.Into)
-		}
 	}
 	if c.Err != nil {
 		return c, nil
 	}
-	corrected := []pipelines.Definition{d}
-	ed.correctKeys(corrected)
-	d = corrected[0]
-	c.Warnings = slices.Concat(list[0].Warnings, ed.runner.ChainWarnings(&d, list[0].Plan), ed.inspector.UnknownFields(ctx, d, inspect.Samples{}), streams.SourceWarnings(ed.inspector.Remarks(ctx, d)))
-	if _, refusal := ed.assignActors(new(d), false); refusal != nil { // no error, because a restart is possible
-		c.Warnings = append(c.Warnings, pipeline.Warning{Kind: pipeline.SourceWarning, Message: refusal.Error()})
-	}
+
+	ed.correctKeys(draft)
+	d = draft[0]
+	c.Warnings = ed.draftWarnings(ctx, d, &prepared[0])
 	if err := ctx.Err(); err != nil {
 		return Checked{}, err
 	}
-	if i := slices.IndexFunc(defs, func(o pipelines.Definition) bool { return o.Name == d.Name }); i >= 0 {
-		sources, err := ed.runner.SourcesOf(&defs[i])
-		single := sources.HaveOnePartition()
-		c.KeepsWindows = err == nil && pipelines.KeepsWindows(&defs[i], &d, single)
 
-		edit := Facts{Stored: ed.versionOf(defs[i]), Next: ed.versionOf(d)}
-		c.Recomputes = ed.Settings.Has(settings.GraphsReady) && !pipelines.SameQueries(&defs[i], &d) && edit.canSwitch()
-		if c.Recomputes && reach.MovesRows(ed.catalog.Plan(&defs[i]), ed.catalog.Plan(&d)) {
-			c.Warnings = append(c.Warnings, pipeline.Warning{Kind: pipeline.SourceWarning, Message: reach.MovedRowsWarning})
-		}
+	if stored := findNamed(defs, d.Name); stored != nil {
+		ed.previewEdit(&c, stored, &d)
 	}
 	return c, nil
+}
+
+// resultTopics returns the topics that queries write, each once.
+func resultTopics(queries []catalog.QueryTopics) (topics []string) {
+	for _, q := range queries {
+		if !slices.Contains(topics, q.Into) {
+			topics = append(topics, q.Into)
+		}
+	}
+	return topics
+}
+
+// draftWarnings returns the warnings about a valid definition, its sources and its actors.
+func (ed *Editor) draftWarnings(ctx context.Context, d pipelines.Definition, prepared *catalog.Prepared) []pipeline.Warning {
+	warnings := slices.Concat(
+		prepared.Warnings,
+		ed.runner.ChainWarnings(&d, prepared.Plan),
+		ed.inspector.UnknownFields(ctx, d, inspect.Samples{}),
+		streams.SourceWarnings(ed.inspector.Remarks(ctx, d)),
+	)
+
+	// This refusal is only a warning, because an apply with a restart would succeed.
+	if _, refusal := ed.assignActors(new(d), false); refusal != nil {
+		warnings = append(warnings, pipeline.Warning{Kind: pipeline.SourceWarning, Message: refusal.Error()})
+	}
+	return warnings
+}
+
+// previewEdit adds to c what would become of the open windows of a stored pipeline. It reads no checkpoints,
+// and so assumes that the pipeline is healthy.
+func (ed *Editor) previewEdit(c *Checked, stored, d *pipelines.Definition) {
+	sources, err := ed.runner.SourcesOf(stored)
+	c.KeepsWindows = err == nil && pipelines.KeepsWindows(stored, d, sources.HaveOnePartition())
+
+	edit := Facts{Stored: ed.versionOf(*stored), Next: ed.versionOf(*d)}
+	c.Recomputes = ed.Settings.Has(settings.GraphsReady) && !pipelines.SameQueries(stored, d) && edit.canSwitch()
+	if c.Recomputes && reach.MovesRows(edit.Stored.Plan, edit.Next.Plan) {
+		c.Warnings = append(c.Warnings, pipeline.Warning{Kind: pipeline.SourceWarning, Message: reach.MovedRowsWarning})
+	}
 }

@@ -85,7 +85,8 @@ func (ed *Editor) study(ctx context.Context, how How, d pipelines.Definition) (c
 		if err := ed.RequireUpgrade(d.Name, "a start in the past"); err != nil {
 			return c, err
 		}
-		if c.backfill, err = ed.planBackfill(ctx, &c.def, how); err != nil {
+		c.backfill, err = ed.planBackfill(ctx, &c.def, how)
+		if err != nil {
 			return c, err
 		}
 	}
@@ -99,7 +100,8 @@ func (ed *Editor) study(ctx context.Context, how How, d pipelines.Definition) (c
 	// A backfill replaces the state in any condition, and an unchanged pipeline keeps it.
 	if !how.backfills() && (stored != c.def || how.Restart) {
 		var cores []streams.CommittedCore
-		if c.condition, cores, err = ed.conditionOf(ctx, &stored); err != nil {
+		c.condition, cores, err = ed.conditionOf(ctx, &stored)
+		if err != nil {
 			return c, err
 		}
 		if !c.condition.Waiting {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
 )
 
@@ -11,27 +12,55 @@ import (
 // more, or "".
 func (ed *Editor) CheckGrowth(ctx context.Context, topic string, partitions int32) (refusal string, err error) {
 	defs, _, err := ed.Settings.Pipelines()
+	if err != nil {
+		return "", err
+	}
+
 	for _, d := range defs {
 		if !ed.catalog.Reads(&d, topic) {
 			continue
 		}
-
-		course := ed.Settings.Course(d.Name)
-		condition, _, err := ed.conditionOf(ctx, &d)
-		if err != nil {
-			return "", err
-		}
-		switch {
-		case !ed.Settings.Has(settings.SnapshotsReady):
-			return fmt.Sprintf("pipeline %s reads it; finish the upgrade of all nodes first", d.Name), nil
-		case ed.catalog.NeedsOnePartition(&d, topic):
-			return fmt.Sprintf("pipeline %s cannot merge several partitions while it accepts late records; change on_late and on_out_of_order first", d.Name), nil
-		case ed.growth.CannotRegroup(&d, topic):
-			return fmt.Sprintf("pipeline %s accepts late records with TIMESTAMP BY … OVER, and would split the keys that move; change on_late and on_out_of_order first", d.Name), nil
-		case condition.expired() && ed.growth.Affects(d, topic, partitions) && (condition.Behind || !ed.growth.GrowsInPlace(&course, d, topic, partitions)):
-			return fmt.Sprintf("pipeline %s would split the keys that move, since retention has deleted the records of its state; "+
-				"raise the retention, and wait until the topic has all records of the open windows", d.Name), nil
+		if refusal, err := ed.obstacleToGrowth(ctx, d, topic, partitions); refusal != "" || err != nil {
+			return refusal, err
 		}
 	}
-	return "", err
+	return "", nil
+}
+
+// obstacleToGrowth is CheckGrowth for one reader of the topic.
+func (ed *Editor) obstacleToGrowth(ctx context.Context, d pipelines.Definition, topic string, partitions int32) (string, error) {
+	course := ed.Settings.Course(d.Name)
+	condition, _, err := ed.conditionOf(ctx, &d)
+	if err != nil {
+		return "", err
+	}
+
+	switch {
+	case !ed.Settings.Has(settings.SnapshotsReady):
+		// Until then, no run can keep its state under a new plan, or regroup with OVER.
+		return fmt.Sprintf("pipeline %s reads it; finish the upgrade of all nodes first", d.Name), nil
+
+	case ed.catalog.NeedsOnePartition(&d, topic):
+		// The definition has no plan for several partitions.
+		return fmt.Sprintf("pipeline %s cannot merge several partitions while it accepts late records; change on_late and on_out_of_order first", d.Name), nil
+
+	case ed.growth.CannotRegroup(&d, topic):
+		// Every plan of the definition relies on the partition key.
+		return fmt.Sprintf("pipeline %s accepts late records with TIMESTAMP BY … OVER, and would split the keys that move; change on_late and on_out_of_order first", d.Name), nil
+
+	case !condition.expired():
+		// A new run can compute the state again.
+		return "", nil
+
+	case !ed.growth.Affects(d, topic, partitions):
+		// The plan stays, and so does the state.
+		return "", nil
+
+	case !condition.Behind && ed.growth.GrowsInPlace(&course, d, topic, partitions):
+		// The new plan takes over the state, and needs no old records.
+		return "", nil
+	}
+
+	return fmt.Sprintf("pipeline %s would split the keys that move, since retention has deleted the records of its state; "+
+		"raise the retention, and wait until the topic has all records of the open windows", d.Name), nil
 }

@@ -16,8 +16,7 @@ import (
 	"github.com/gemello/gemello/windows"
 )
 
-// takeUploads removes the rows from definitions, and returns the data to store. A topic is read now, so that a new
-// pipeline does not start with a cold table.
+// takeUploads removes the rows from definitions, and returns the data to store.
 func (ed *Editor) takeUploads(ctx context.Context, a device.Audit, defs []pipelines.Definition) ([]references.Upload, error) {
 	var uploads []references.Upload
 	for i := range defs {
@@ -25,31 +24,54 @@ func (ed *Editor) takeUploads(ctx context.Context, a device.Audit, defs []pipeli
 		if err := ed.catalog.CheckReferences(d); err != nil {
 			return nil, err
 		}
+
 		for _, r := range d.References.List() {
 			if d.RegistryOf(r) != "" && resource.RequestOf(ctx).DryRun {
 				continue // reading the topic would store its schemas
 			}
-			if r.Topic != "" && ed.catalog.StoredVersion(d, r) == nil {
-				var err error
-				if r.Rows, err = ed.catalog.ReadReferenceTopic(ctx, d, r); err != nil && !errors.Is(err, eventlog.ErrNoTopic) && !errors.Is(err, references.ErrSchema) {
-					return nil, err
-				}
-				r.Loaded = err == nil // the pipeline waits for a topic that is missing, or for a registry that is down
+			if err := ed.loadFirstRows(ctx, d, &r); err != nil {
+				return nil, err
 			}
 			if r.Loaded {
-				uploads = append(uploads, references.Upload{
-					Key: pipeline.ReferenceKey(d.Name, r.Name), File: r.File, Topic: r.Topic, Registry: d.RegistryOf(r), Rows: r.Rows,
-					Configured:   a.Actor == ConfigurationActor && r.Topic == "",
-					FormerDigest: r.FormerDigest, KeepsFormer: d.Rules.OrNewest() < windows.Rules4,
-				})
+				uploads = append(uploads, uploadOf(d, r, a))
 			}
 		}
+
 		for _, w := range d.References.Warnings() {
 			ed.Group.Logger.Warn("a file of reference data may not be read as you intended", "pipeline", d.Name, "warning", w)
 		}
 		*d = catalog.WithoutRows(*d)
 	}
 	return uploads, nil
+}
+
+// loadFirstRows reads the topic of a reference that has no stored data, so that the pipeline does not start
+// with a cold table.
+func (ed *Editor) loadFirstRows(ctx context.Context, d *pipelines.Definition, r *pipeline.Reference) (err error) {
+	if r.Topic == "" || ed.catalog.StoredVersion(d, *r) != nil {
+		return nil
+	}
+
+	r.Rows, err = ed.catalog.ReadReferenceTopic(ctx, d, *r)
+	r.Loaded = err == nil
+	if errors.Is(err, eventlog.ErrNoTopic) || errors.Is(err, references.ErrSchema) {
+		// The pipeline waits for a topic that is missing, or for a registry that is down.
+		return nil
+	}
+	return err
+}
+
+func uploadOf(d *pipelines.Definition, r pipeline.Reference, a device.Audit) references.Upload {
+	return references.Upload{
+		Key:          pipeline.ReferenceKey(d.Name, r.Name),
+		File:         r.File,
+		Topic:        r.Topic,
+		Registry:     d.RegistryOf(r),
+		Rows:         r.Rows,
+		Configured:   a.Actor == ConfigurationActor && r.Topic == "",
+		FormerDigest: r.FormerDigest,
+		KeepsFormer:  d.Rules.OrNewest() < windows.Rules4,
+	}
 }
 
 // SetReference replaces the data of a reference. It returns when all partitions have switched to the
@@ -65,6 +87,7 @@ func (ed *Editor) SetReference(ctx context.Context, a device.Audit, name, refere
 	if s.Topic != "" {
 		return false, fmt.Errorf("%w: the reference data '%s' follows the topic %s and cannot be replaced directly; write to that topic, or apply the pipeline with a file instead", device.ErrArgument, s.Name, s.Topic)
 	}
+
 	resource.RequestOf(ctx).Effect(resource.Pipeline.Named(name)).SurvivesRestart = true
 	uploads := []references.Upload{{Key: pipeline.ReferenceKey(name, s.Name), File: file, Rows: rows}}
 	err = ed.Tables.PutWith(ctx, &a, uploads, func(values map[string][]byte, digests map[string]string) ([]settings.Entry, error) {
@@ -78,6 +101,7 @@ func (ed *Editor) SetReference(ctx context.Context, a device.Audit, name, refere
 	if err != nil || resource.RequestOf(ctx).DryRun {
 		return false, err
 	}
+
 	d, err := ed.catalog.DefinitionOf(name)
 	if err != nil {
 		return false, err

@@ -15,11 +15,14 @@ import (
 	"github.com/gemello/gemello/windows"
 )
 
-// collection reads and deletes pipelines. An apply calls [Runner.admit] instead of Put, because it writes even an
+// collection reads and deletes pipelines. An apply calls [Editor.admit] instead of Put, because it writes even an
 // unchanged definition again, which retries a suspended pipeline.
 func collection(ed *Editor) *settings.Collection[pipelines.Definition] {
 	return &settings.Collection[pipelines.Definition]{
-		Kind: resource.Pipeline, Prefix: settings.Pipeline, Object: "pipelines/", Describe: ed.DescribePipeline,
+		Kind:     resource.Pipeline,
+		Prefix:   settings.Pipeline,
+		Object:   "pipelines/",
+		Describe: ed.DescribePipeline,
 		NotFound: func(name string) error { return fmt.Errorf("%w: %q", catalog.ErrNoPipeline, name) },
 		Decode: func(_ string, value []byte) (d pipelines.Definition, err error) {
 			err = ed.Settings.ParsePipeline(value, &d)
@@ -44,11 +47,9 @@ func (ed *Editor) describe(d pipelines.Definition, digests map[string]string) *r
 		}
 		return digest
 	})
+
 	r.ETag = resource.Sum(fmt.Appendf(nil, "%q %q", r.YAML, r.Files))
-	r.Uses = func() resource.Uses {
-		queries, _ := ed.catalog.PlanFor(&d, true) // a pipeline that does not compile reads and writes nothing
-		return pipelinefile.Uses(&d, queries)
-	}
+	r.Uses = func() resource.Uses { return pipelinefile.Uses(&d, ed.catalog.Plan(&d)) }
 	if d.Messages {
 		r.Problem = "it is a module of the gateway's deployment"
 	}
@@ -57,7 +58,8 @@ func (ed *Editor) describe(d pipelines.Definition, digests map[string]string) *r
 
 // admit is [settings.Admit] for a definition with new reference data.
 func (ed *Editor) admit(ctx context.Context, values map[string][]byte, d pipelines.Definition, digests map[string]string) (*resource.Effect, []settings.Entry, error) {
-	old, next := collection(ed).Resource(d.Name, values[settings.Pipeline+d.Name]), ed.describe(d, digests)
+	old := collection(ed).Resource(d.Name, values[settings.Pipeline+d.Name])
+	next := ed.describe(d, digests)
 	if old != nil && old.ETag == next.ETag {
 		next = old
 	}
@@ -70,6 +72,8 @@ func (ed *Editor) AdoptPipeline(ctx context.Context, d *pipelines.Definition) (u
 	if err := ed.Settings.CatchUpShared(ctx); err != nil {
 		return false, err
 	}
+
+	// In a folder, leaving out shuffle_partitions means the default. Any other apply keeps the stored number.
 	stored := ed.catalog.Stored(d.Name)
 	if d.ShufflePartitions == 0 && stored.ShufflePartitions != 0 {
 		d.ShufflePartitions = pipeline.DefaultShufflePartitions
@@ -79,14 +83,17 @@ func (ed *Editor) AdoptPipeline(ctx context.Context, d *pipelines.Definition) (u
 		return false, err
 	}
 	ed.correctKeys(next)
+
 	isNew := func(r pipeline.Reference) bool { return r.Loaded && !ed.hasRows(&stored, r) }
-	if ed.DescribePipeline(stored).ETag != ed.DescribePipeline(next[0]).ETag || slices.ContainsFunc(d.References.List(), isNew) {
+	sameDefinition := ed.DescribePipeline(stored).ETag == ed.DescribePipeline(next[0]).ETag
+	if !sameDefinition || slices.ContainsFunc(d.References.List(), isNew) {
 		return false, nil
 	}
+
 	return true, ed.Settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
 		effect, entries, err := ed.admit(ctx, values, stored, nil)
 		if err == nil && effect.Result != resource.Unchanged {
-			err = errStateReplaced
+			err = errStateReplaced // another request has changed the pipeline since the comparison
 		}
 		return entries, err
 	})
@@ -98,6 +105,11 @@ func (ed *Editor) hasRows(d *pipelines.Definition, r pipeline.Reference) bool {
 	if v == nil {
 		return false
 	}
-	rows, err := ed.Tables.Rows(v)
-	return (err == nil && pipelinefile.AsSent(rows) == pipelinefile.AsSent(r.Rows)) || (d.Rules < windows.Rules4 && v.Digest == r.FormerDigest)
+
+	if rows, err := ed.Tables.Rows(v); err == nil && pipelinefile.AsSent(rows) == pipelinefile.AsSent(r.Rows) {
+		return true
+	}
+
+	// A pipeline with older rules keeps the rows that an earlier release has made of the same file.
+	return d.Rules < windows.Rules4 && v.Digest == r.FormerDigest
 }

@@ -20,12 +20,16 @@ func (ed *Editor) ResumePipeline(ctx context.Context, name string, a device.Audi
 		if ed.Settings.ParsePipeline(stored, &d) != nil {
 			return nil, fmt.Errorf("%w: %q", catalog.ErrNoPipeline, name)
 		}
+
 		// Writing the definition again creates deleted result topics, and retries those that refused rows.
 		again := settings.Entry{Key: settings.Pipeline + name, Value: stored, Audit: catalog.PipelineAudit("resume", name, a)}
+
+		// A node of an earlier build would ignore a course.
 		course, err := settings.ParseCourse(name, values[settings.PipelineCourse+name])
 		if err != nil || !ed.Settings.Has(settings.GraphsReady) {
 			return []settings.Entry{again}, err
 		}
+
 		course.Resumes++
 		e, err := course.Entry(name)
 		return []settings.Entry{e, again}, err
@@ -33,6 +37,7 @@ func (ed *Editor) ResumePipeline(ctx context.Context, name string, a device.Audi
 	if err != nil {
 		return streams.Status{}, err
 	}
+
 	defs := []pipelines.Definition{d}
 	ed.runner.AwaitSwitch(ctx, defs, ed.Settings.Written(settings.Pipeline+name))
 	ed.awaitCatchUp(ctx, defs)

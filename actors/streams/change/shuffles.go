@@ -32,27 +32,56 @@ func (ed *Editor) assignShuffles(ctx context.Context, defs []pipelines.Definitio
 		return err
 	}
 	others = slices.Clone(others)
+
 	for i := range defs {
 		d := &defs[i]
-		if d.Rules < windows.Rules4 || d.Messages { // a gateway has no memory to spare for more cores
+		stored := findNamed(others, d.Name)
+		if !ed.mayChooseShuffle(d, stored) {
 			continue
 		}
-		old := slices.IndexFunc(others, func(o pipelines.Definition) bool { return o.Name == d.Name })
-		if old >= 0 && others[old].Query == d.Query || !ed.mayShuffle(d) {
-			continue
+
+		if n := ed.quietestShuffle(d, others); n != d.Shuffle && ed.beginsToShuffle(ctx, d, stored) {
+			ed.moveToShuffle(ctx, d, n)
 		}
-		if n := ed.quietestShuffle(d, others); n != d.Shuffle && ed.needsShuffle(ctx, d) &&
-			(old < 0 || !ed.needsShuffle(ctx, ed.catalog.AsRunning(others[old]))) {
-			if err := ed.Log.EnsureTopics(ctx, ed.Shuffles[n]); err != nil {
-				ed.Group.Logger.Warn("cannot create another shuffle topic, so pipelines of other sources can delay this pipeline",
-					"pipeline", d.Name, "topic", ed.Shuffles[n].Name, "err", err)
-			} else {
-				d.Shuffle = n
-			}
-		}
-		others = append(others, *d)
+		others = append(others, *d) // the choice counts for the remaining definitions
 	}
 	return nil
+}
+
+// mayChooseShuffle reports whether a definition could get another shuffle topic, without asking the log.
+// stored is nil for a new pipeline.
+func (ed *Editor) mayChooseShuffle(d, stored *pipelines.Definition) bool {
+	switch {
+	case d.Rules < windows.Rules4:
+		// The releases with these rules know only the first topic.
+		return false
+	case d.Messages:
+		// A gateway has no memory to spare for more cores.
+		return false
+	case stored != nil && stored.Query == d.Query:
+		// An unchanged query stays on its cores.
+		return false
+	}
+	return ed.mayShuffle(d)
+}
+
+// beginsToShuffle reports whether a definition needs a shuffle, and the stored pipeline, if any, needs none.
+func (ed *Editor) beginsToShuffle(ctx context.Context, d, stored *pipelines.Definition) bool {
+	if !ed.needsShuffle(ctx, d) {
+		return false
+	}
+	return stored == nil || !ed.needsShuffle(ctx, ed.catalog.AsRunning(*stored))
+}
+
+// moveToShuffle creates the shuffle topic n and gives it to a definition. If that fails, the definition keeps
+// its topic, which costs only time.
+func (ed *Editor) moveToShuffle(ctx context.Context, d *pipelines.Definition, n uint8) {
+	if err := ed.Log.EnsureTopics(ctx, ed.Shuffles[n]); err != nil {
+		ed.Group.Logger.Warn("cannot create another shuffle topic, so pipelines of other sources can delay this pipeline",
+			"pipeline", d.Name, "topic", ed.Shuffles[n].Name, "err", err)
+		return
+	}
+	d.Shuffle = n
 }
 
 // mayShuffle reports whether a definition needs a shuffle if its sources have several partitions.
@@ -65,11 +94,16 @@ func (ed *Editor) mayShuffle(d *pipelines.Definition) bool {
 func (ed *Editor) needsShuffle(ctx context.Context, d *pipelines.Definition) bool {
 	t, _ := ed.catalog.Compile(d)
 	return slices.ContainsFunc(t.Topics, func(q catalog.QueryTopics) bool {
-		if q.United || !q.TwoStages {
-			return q.United
+		switch {
+		case q.United:
+			// The rows of several sources meet only on the shuffle topic.
+			return true
+		case q.TwoStages:
+			// A source that the log cannot describe may have several partitions.
+			info, err := ed.Log.Topic(ctx, q.Source)
+			return err != nil || info.Partitions != 1
 		}
-		info, err := ed.Log.Topic(ctx, q.Source)
-		return err != nil || info.Partitions != 1
+		return false
 	})
 }
 
@@ -80,19 +114,24 @@ func (ed *Editor) quietestShuffle(d *pipelines.Definition, others []pipelines.De
 		t, _ := ed.catalog.Compile(d)
 		return slices.Sorted(slices.Values(t.SourceTopics()))
 	}
+
 	var same, different [eventlog.ShuffleTopicCount]int
 	own := sourcesOf(d)
 	for i := range others {
 		switch o := &others[i]; {
 		case o.Name == d.Name || !ed.mayShuffle(o):
+			// This pipeline does not compete with d.
 		case slices.Equal(own, sourcesOf(o)):
 			same[o.Shuffle]++
 		default:
 			different[o.Shuffle]++
 		}
 	}
+
 	for n := range uint8(eventlog.ShuffleTopicCount) {
-		if different[n] < different[best] || different[n] == different[best] && same[n] > same[best] {
+		quieter := different[n] < different[best]
+		winsTie := different[n] == different[best] && same[n] > same[best]
+		if quieter || winsTie {
 			best = n
 		}
 	}
@@ -102,14 +141,26 @@ func (ed *Editor) quietestShuffle(d *pipelines.Definition, others []pipelines.De
 // shufflePartitionsFor returns the number of shuffle partitions that a definition gets if it is applied now.
 func (ed *Editor) shufflePartitionsFor(d, stored *pipelines.Definition) int {
 	ofHub, _ := ed.Settings.Rules() // rulesFor has reported the error
+	exists := stored.Name != ""
+
 	switch {
-	case d.ShufflePartitions == pipeline.MaxShufflePartitions && stored.Name != "" && stored.ShufflePartitions == 0:
-		return 0 // both mean all partitions
+	case exists && stored.ShufflePartitions == 0 && d.ShufflePartitions == pipeline.MaxShufflePartitions:
+		// Both mean all partitions, so the definition must not look changed.
+		return 0
+
 	case d.ShufflePartitions != 0:
 		return d.ShufflePartitions
-	case stored.Name != "":
+
+	case exists:
+		// Another number would move the pipeline's groups.
 		return stored.ShufflePartitions
-	case windows.Rules(ofHub) < windows.Rules4, d.Messages: // the partitions of a gateway are few and never change
+
+	case windows.Rules(ofHub) < windows.Rules4:
+		// A node of an earlier build would ignore the setting.
+		return 0
+
+	case d.Messages:
+		// The partitions of a gateway are few and never change.
 		return 0
 	}
 	return pipeline.DefaultShufflePartitions

@@ -48,41 +48,71 @@ func (ed *Editor) studyEarlierRuns(ctx context.Context, name string) earlierRuns
 	stamps := settings.ParseStamps(ed.Settings.Get(settings.PipelineStamps + name))
 	earlier := earlierRuns{written: map[string]windows.Span{}, read: stamps.Read, rowsAfter: stamps.RowsAfter}
 	maps.Copy(earlier.written, stamps.Written)
+
 	stored := ed.catalog.Stored(name)
-	t, err := ed.catalog.Compile(&stored)
-	if err != nil || !reach.HasLabels(t.Plan) {
+	plan := ed.catalog.Plan(&stored)
+	if !reach.HasLabels(plan) {
+		// No stored query labels its rows, so there is nothing to add.
 		return earlier
 	}
-	if stamps.Newest == 0 { // an earlier release has stored the pipeline
+	if stamps.Newest == 0 {
+		// An earlier release has stored the pipeline, without noting where its rows begin.
 		course := ed.Settings.Course(name)
-		earlier.rowsAfter = firstRows(&stored, t.Plan, &course, ed.Settings.ChangedAt(settings.PipelineStart+name))
+		earlier.rowsAfter = firstRows(&stored, plan, &course, ed.Settings.ChangedAt(settings.PipelineStart+name))
 	}
-	closed, read := windows.MinTick, windows.MinTick
-	cores, err := ed.runner.CommittedCores(ctx, func(d *pipelines.Definition) bool { return d.Name == name })
-	if err != nil || (len(cores) == 0 && ed.catalog.Reads(&stored, ed.Topics.DeviceLog)) {
-		closed = windows.TickOf(ed.Group.Clocks().Stamp)
-	}
-	for _, core := range cores {
-		for _, at := range core.Entries(name) {
-			closed, read = max(closed, windows.Tick(at.Watermark)), max(read, windows.Tick(at.MaxTs))
-		}
-	}
-	if read = max(read, closed); read > windows.MinTick {
+
+	closed, read := ed.progressOf(ctx, &stored)
+	if read > windows.MinTick {
 		earlier.read = laterOf(earlier.read, &read)
 	}
-	for _, q := range t.Plan {
-		span := windows.Span{After: *cmp.Or(earlier.rowsAfter, new(windows.MinTick)), Until: closed}
-		if len(q.First().Over) > 0 { // each key has its own watermark
-			span.Until = max(closed, read-stored.OutOfOrder)
+
+	for _, q := range plan {
+		if !q.FollowsWindow() {
+			continue
 		}
-		if q.Window == nil || !q.Window.StartInclusive { // the window that ends at the watermark is still open
-			span.Until--
+
+		watermark := closed
+		if len(q.First().Over) > 0 {
+			// Each key has its own watermark, which can be ahead of the partition's watermark.
+			watermark = max(closed, read-stored.OutOfOrder)
 		}
-		if q.FollowsWindow() {
-			earlier.written[q.Into] = earlier.written[q.Into].Join(span)
-		}
+		earlier.written[q.Into] = earlier.written[q.Into].Join(closedWindows(q, earlier.rowsAfter, watermark))
 	}
 	return earlier
+}
+
+// progressOf returns the greatest watermark of a stored pipeline, and the latest event time that the pipeline
+// has reached. Each is MinTick if there is none.
+func (ed *Editor) progressOf(ctx context.Context, stored *pipelines.Definition) (closed, read windows.Tick) {
+	closed, read = windows.MinTick, windows.MinTick
+	cores, err := ed.runner.CommittedCores(ctx, func(d *pipelines.Definition) bool { return d.Name == stored.Name })
+	unknown := err != nil || (len(cores) == 0 && ed.catalog.Reads(stored, ed.Topics.DeviceLog))
+	if unknown {
+		closed = windows.TickOf(ed.Group.Clocks().Stamp)
+	}
+
+	for _, core := range cores {
+		for _, at := range core.Entries(stored.Name) {
+			closed = max(closed, windows.Tick(at.Watermark))
+			read = max(read, windows.Tick(at.MaxTs))
+		}
+	}
+	return closed, max(read, closed)
+}
+
+// closedWindows returns the ends of the windows that a query has closed at a watermark. rowsAfter is
+// [settings.Stamps.RowsAfter].
+func closedWindows(q *sql.Query, rowsAfter *windows.Tick, watermark windows.Tick) windows.Span {
+	ends := windows.Span{After: windows.MinTick, Until: watermark}
+	if rowsAfter != nil {
+		ends.After = *rowsAfter
+	}
+	if q.Window != nil && q.Window.StartInclusive {
+		return ends
+	}
+
+	// The window that ends at the watermark includes that time, so it is still open.
+	return windows.SpanFrom(ends.First(), watermark)
 }
 
 // studyStamps makes step 1 for a pipeline that is about to be stored.
@@ -91,9 +121,14 @@ func (ed *Editor) studyStamps(ctx context.Context, c *pending) {
 	if stored == c.def && !c.how.Restart {
 		return
 	}
+
+	// A result topic that was deleted or never written has no rows that the new run could rewrite.
 	c.earlier = new(ed.studyEarlierRuns(ctx, c.def.Name))
 	maps.DeleteFunc(c.earlier.written, func(topic string, _ windows.Span) bool { return ed.isUnwritten(ctx, topic) })
-	if stored.Name == "" && c.earlier.read != nil && ed.startsWithOldest(&c.def) {
+
+	// New cores read a topic from its oldest record, as a backfill from the start does.
+	createdAgain := stored.Name == "" && c.earlier.read != nil
+	if createdAgain && ed.startsWithOldest(&c.def) {
 		if course, err := ed.planBackfill(ctx, &c.def, How{FromStart: true}); err == nil {
 			c.earlier.rereadsFrom = course.Began
 		}
@@ -111,56 +146,96 @@ func (ed *Editor) isUnwritten(ctx context.Context, topic string) bool {
 	return err == nil || errors.Is(err, eventlog.ErrNoTopic)
 }
 
-// startsWithOldest reports whether a new pipeline gets new cores over topics: see start.go.
+// startsWithOldest reports whether a new pipeline gets new cores over topics: see start.go in package streams.
 func (ed *Editor) startsWithOldest(d *pipelines.Definition) bool {
 	t, _ := ed.catalog.Compile(d)           // a definition that does not compile gets no stamps
 	others, _, _ := ed.Settings.Pipelines() // no pipeline runs after this error
-	return !slices.ContainsFunc(t.SourceTopics(), func(topic string) bool {
-		return topic == ed.Topics.DeviceLog || slices.ContainsFunc(others, func(other pipelines.Definition) bool { return ed.catalog.Reads(&other, topic) })
-	})
+
+	for _, topic := range t.SourceTopics() {
+		readsTopic := func(other pipelines.Definition) bool { return ed.catalog.Reads(&other, topic) }
+		switch {
+		case topic == ed.Topics.DeviceLog:
+			// The pipeline starts at the present.
+			return false
+		case slices.ContainsFunc(others, readsTopic):
+			// The pipeline joins running cores at their positions.
+			return false
+		}
+	}
+	return true
 }
 
 // stampEntries makes steps 2 and 3. values are the settings of a transaction, and next is
 // [Verdict.Course].
 func (ed *Editor) stampEntries(c *pending, values map[string][]byte, next *settings.Course) ([]settings.Entry, error) {
-	name, stored := c.def.Name, ed.catalog.Stored(c.def.Name)
-	t, _ := ed.catalog.Compile(&c.def) // a definition that does not compile has no queries
-	queries, stamps := t.Plan, settings.ParseStamps(values[settings.PipelineStamps+name])
-	if (stored == c.def && next == nil) || (!reach.HasLabels(queries) && stamps.Newest == 0) {
+	name := c.def.Name
+	stored := ed.catalog.Stored(name)
+	plan := ed.catalog.Plan(&c.def)
+	stamps := settings.ParseStamps(values[settings.PipelineStamps+name])
+
+	unchanged := stored == c.def && next == nil
+	neverLabeled := !reach.HasLabels(plan) && stamps.Newest == 0
+	if unchanged || neverLabeled {
 		return nil, nil
 	}
+
 	before := ed.Settings.Course(name)
-	course := before
-	if next != nil {
-		course = *next
-	}
-	if c.earlier != nil {
-		stamps.Written, stamps.Read, stamps.RowsAfter = c.earlier.written, c.earlier.read, c.earlier.rowsAfter
-	}
+	course := cmp.Or(next, &before)
 	now := ed.Group.Clocks().Stamp
 	stamps.Advance(now)
-	old := stamps.Of(before.Current.Number)
-	missed := ed.missedBy(c, &course, stamps.Read)
-	if stored.Name == "" || (c.how.backfills() && next != nil) {
-		stamps.RowsAfter = firstRows(&c.def, queries, &course, now)
+
+	if c.earlier != nil {
+		stamps.Written = c.earlier.written
+		stamps.Read = c.earlier.read
+		stamps.RowsAfter = c.earlier.rowsAfter
 	}
+	startsAnew := stored.Name == "" || (c.how.backfills() && next != nil)
+	if startsAnew {
+		stamps.RowsAfter = firstRows(&c.def, plan, course, now)
+	}
+
+	// The earlier runs need their stamps for as long as they write rows.
+	oldestRun := before.Current.Number
+	if len(before.Previous) > 0 {
+		oldestRun = before.Previous[0].Number
+	}
+	stamps.Add(ed.stampRun(c, &stamps, before.Current.Of(stored), course), oldestRun)
+
+	e, err := stamps.Entry(name)
+	return []settings.Entry{e}, err
+}
+
+// stampRun makes step 3 for the current run of a course. replaced is the stored definition with the number of its run.
+func (ed *Editor) stampRun(c *pending, stamps *settings.Stamps, replaced pipelines.Definition, course *settings.Course) settings.StampedRun {
+	oldStamps := stamps.Of(replaced.Run)
+	oldIDs := ed.queryIDs(replaced)
+	plan := ed.catalog.Plan(&c.def)
+	missed := ed.missedBy(c, course, stamps.Read)
+
 	run := settings.StampedRun{Number: course.Current.Number}
-	oldIDs := ed.queryIDs(before.Current.Of(stored))
 	for i, id := range ed.queryIDs(course.Current.Of(c.def)) {
+		old := slices.Index(oldIDs, id)
+		keepsState := old >= 0
+
 		var stamp rowid.Stamp
-		switch kept := slices.Index(oldIDs, id); {
-		case kept < 0 && course.Deciding != 0:
-			stamp = editedStamp(stamps.Newest, old)
-		case kept < 0:
-			stamp = rowid.Stamp{Version: stamps.Newest, Missed: missed, Rewrites: stamps.Written[queries[i].Into]}
-		case kept < len(old):
-			stamp = old[kept]
+		switch {
+		case keepsState && old < len(oldStamps):
+			stamp = oldStamps[old]
+
+		case keepsState:
+			// The query was stored without a stamp, and goes on without a stamp.
+
+		case course.Deciding != 0:
+			// The query takes over in an edit.
+			stamp = editedStamp(stamps.Newest, oldStamps)
+
+		default:
+			// The query starts without state, so it may miss input and write windows again.
+			stamp = rowid.Stamp{Version: stamps.Newest, Missed: missed, Rewrites: stamps.Written[plan[i].Into]}
 		}
 		run.Queries = append(run.Queries, stamp)
 	}
-	stamps.Add(run, append(before.Previous, before.Current)[0].Number)
-	e, err := stamps.Entry(name)
-	return []settings.Entry{e}, err
+	return run
 }
 
 // editedStamp returns the stamp of a query that takes over from the queries with the old stamps. It reads
@@ -168,7 +243,8 @@ func (ed *Editor) stampEntries(c *pending, values map[string][]byte, next *setti
 func editedStamp(version uint64, old []rowid.Stamp) rowid.Stamp {
 	stamp := rowid.Stamp{Version: version}
 	for _, o := range old {
-		stamp.Missed, stamp.Rewrites = laterOf(stamp.Missed, o.Missed), stamp.Rewrites.Join(o.Rewrites)
+		stamp.Missed = laterOf(stamp.Missed, o.Missed)
+		stamp.Rewrites = stamp.Rewrites.Join(o.Rewrites)
 	}
 	return stamp
 }
@@ -177,12 +253,19 @@ func editedStamp(version uint64, old []rowid.Stamp) rowid.Stamp {
 func (ed *Editor) missedBy(c *pending, course *settings.Course, read *windows.Tick) *windows.Tick {
 	switch {
 	case read == nil:
+		// No earlier run has counted any input.
 		return nil
+
 	case c.how.backfills():
+		// A backfill reads everything again from there.
 		return course.Began
+
 	case c.earlier != nil && c.earlier.rereadsFrom != nil:
+		// New cores read everything again that the sources still have.
 		return c.earlier.rereadsFrom
+
 	case ed.catalog.Reads(&c.def, ed.Topics.DeviceLog):
+		// The run starts at the present, which may be later than the checkpoints.
 		return laterOf(read, new(windows.TickOf(ed.Group.Clocks().Stamp)))
 	}
 	return read
@@ -190,8 +273,7 @@ func (ed *Editor) missedBy(c *pending, course *settings.Course, read *windows.Ti
 
 // queryIDs returns a text for each query of a run. A query keeps its state if the next run has the same text.
 func (ed *Editor) queryIDs(d pipelines.Definition) (ids []string) {
-	t, _ := ed.catalog.Compile(&d) // a definition that does not compile has no queries
-	for _, parts := range pipelines.QueryIDs(&d, t.Plan) {
+	for _, parts := range pipelines.QueryIDs(&d, ed.catalog.Plan(&d)) {
 		ids = append(ids, strings.Join(parts, " "))
 	}
 	return ids
@@ -200,38 +282,62 @@ func (ed *Editor) queryIDs(d pipelines.Definition) (ids []string) {
 // firstRows returns [settings.Stamps.RowsAfter] for a pipeline that was started at a time.
 func firstRows(d *pipelines.Definition, queries []*sql.Query, course *settings.Course, started time.Time) *windows.Tick {
 	readsTopic := slices.ContainsFunc(sql.Leaves(queries), func(q *sql.Query) bool { return !q.FromDevices })
+
 	switch {
 	case course.From != nil:
-		return new(*course.From - 1)
-	case readsTopic || started.IsZero() || !course.Backfilled.IsZero():
+		// The user has named the time of the first rows.
+		return new(windows.Since(*course.From).After)
+
+	case readsTopic, !course.Backfilled.IsZero():
+		// The first records may be of any age.
+		return nil
+
+	case started.IsZero():
+		// The time of the start is unknown.
 		return nil
 	}
-	return new(windows.TickOf(started) - d.Late - reach.LongestGrace(queries) - 1)
+
+	// The pipeline has read only messages that arrived after its start, but those may have been late.
+	oldest := windows.TickOf(started) - d.Late - reach.LongestGrace(queries)
+	return new(windows.Since(oldest).After)
 }
 
 // deletedStamps returns the settings that keep the stamps of a pipeline beyond its deletion.
 func (ed *Editor) deletedStamps(name string, earlier earlierRuns, values map[string][]byte) ([]settings.Entry, error) {
-	stamps := settings.ParseStamps(values[settings.PipelineStamps+name])
+	key := settings.PipelineStamps + name
+	stamps := settings.ParseStamps(values[key])
+
+	// A pipeline that has read nothing has written no rows that a successor must outrank.
 	if earlier.read == nil {
 		if stamps.Newest == 0 {
 			return nil, nil
 		}
-		return []settings.Entry{{Key: settings.PipelineStamps + name}}, nil
+		return []settings.Entry{{Key: key}}, nil
 	}
-	stamps.Written, stamps.Read = earlier.written, earlier.read
+
+	stamps.Written = earlier.written
+	stamps.Read = earlier.read
 	stamps.Advance(ed.Group.Clocks().Stamp)
 	e, err := stamps.Entry(name)
+	return append([]settings.Entry{e}, ed.evictStamps(name, values)...), err
+}
+
+// evictStamps makes room for the stamps of a pipeline that is being deleted. At maxDeletedStamps, it returns
+// the entry that deletes the oldest stamps of another deleted pipeline.
+func (ed *Editor) evictStamps(name string, values map[string][]byte) []settings.Entry {
 	var deleted []string
 	for key := range values {
-		if other, ok := strings.CutPrefix(key, settings.PipelineStamps); ok && other != name && values[settings.Pipeline+other] == nil {
+		other, isStamps := strings.CutPrefix(key, settings.PipelineStamps)
+		if isStamps && other != name && values[settings.Pipeline+other] == nil {
 			deleted = append(deleted, key)
 		}
 	}
 	if len(deleted) < maxDeletedStamps {
-		return []settings.Entry{e}, err
+		return nil
 	}
+
 	oldest := slices.MinFunc(deleted, func(a, b string) int { return cmp.Compare(ed.Settings.Written(a), ed.Settings.Written(b)) })
-	return []settings.Entry{e, {Key: oldest}}, err
+	return []settings.Entry{{Key: oldest}}
 }
 
 // laterOf returns the later of two times, each of which may be nil.

@@ -250,18 +250,23 @@ func (ed *Editor) definitionEntry(c *pending, d pipelines.Definition, values map
 	if c.how.replaces != nil && !bytes.Equal(c.how.replaces, values[settings.Pipeline+d.Name]) {
 		return e, fmt.Errorf("the pipeline %q was changed at the same time by another request; try again%.0w", d.Name, device.ErrUnavailable)
 	}
+
 	stored := ed.catalog.Stored(d.Name)
 	d.Rules = c.how.rules[d.Name]
-	if d.Rules, err = ed.rulesFor(d, stored, c.how); err != nil {
+	d.Rules, err = ed.rulesFor(d, stored, c.how)
+	if err != nil {
 		return e, err
 	}
 	if stored.Query == d.Query {
 		d.Shuffle = stored.Shuffle
 	}
-	c.def.Rules, c.def.Shuffle = d.Rules, d.Shuffle
+	c.def.Rules = d.Rules
+	c.def.Shuffle = d.Shuffle
+
+	// PipelineEntry leaves out an old version of the rules, which is right only if this hub implies that version.
 	e, err = settings.PipelineEntry(d)
 	var read pipelines.Definition
-	if ed.Settings.ParsePipeline(e.Value, &read) == nil && read.Rules != d.Rules { // this hub does not imply the version
+	if ed.Settings.ParsePipeline(e.Value, &read) == nil && read.Rules != d.Rules {
 		e.Value, err = json.Marshal(&d)
 	}
 	return e, err

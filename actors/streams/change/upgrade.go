@@ -31,17 +31,23 @@ func (ed *Editor) checkUpgrade(d *pipelines.Definition) error {
 	if err := ed.checkShufflePartitions(d); err != nil {
 		return err
 	}
-	if (d.Format.Opaque() || d.Format == pipeline.Influx) && !ed.Settings.Has(settings.MQTTReady) {
+
+	needsMQTT := d.Format.Opaque() || d.Format == pipeline.Influx
+	if needsMQTT && !ed.Settings.Has(settings.MQTTReady) {
 		return catalog.UpgradeError(d.Name, "the format "+d.Format.String())
 	}
-	if ed.Settings.Has(settings.GraphsReady) && ed.Settings.Has(settings.EdgeReady) {
+
+	graphsReady := ed.Settings.Has(settings.GraphsReady)
+	if graphsReady && ed.Settings.Has(settings.EdgeReady) {
 		return nil
 	}
 	t, _ := ed.catalog.Compile(d) // the caller reports why it does not compile
 	if len(t.Plan) > 0 && t.Plan[0].ReadsCreationTime {
 		return catalog.UpgradeError(d.Name, "IoTHub.CreationTimeUtc")
 	}
-	if ed.Settings.Has(settings.GraphsReady) {
+
+	// The remaining settings and features need only GraphsReady.
+	if graphsReady {
 		return nil
 	}
 	if member := newMember(d); member != "" {
@@ -61,6 +67,7 @@ func newMember(d *pipelines.Definition) string {
 	if text, err := json.Marshal(d); err != nil || json.Unmarshal(text, &members) != nil {
 		return ""
 	}
+
 	known := []string{
 		"name", "query", "late", "outOfOrder", "early", "onLate", "onOutOfOrder", "onEarly", "key", "arrival",
 		"inputs", "outputs", "format", "delimiter", "header", "columns", "grace",
@@ -89,6 +96,7 @@ func (ed *Editor) checkShufflePartitions(d *pipelines.Definition) error {
 	if d.ShufflePartitions == 0 {
 		return nil
 	}
+
 	version, err := ed.Settings.Rules()
 	if err != nil || windows.Rules(version) >= windows.Rules4 {
 		return err
@@ -103,9 +111,14 @@ func (ed *Editor) checkRegistries(ctx context.Context, d *pipelines.Definition) 
 			return err
 		}
 	}
+
 	return d.ReplaceRegistries(func(url string) (string, error) {
-		if err := ed.SchemasReady("schema registries"); err != nil || resource.RequestOf(ctx).DryRun { // a dry run introduces none
+		if err := ed.SchemasReady("schema registries"); err != nil {
 			return url, err
+		}
+		if resource.RequestOf(ctx).DryRun {
+			// A dry run introduces no registry, so this registry may not be stored yet.
+			return url, nil
 		}
 		return ed.Schemas.Stored(ctx, url)
 	})
