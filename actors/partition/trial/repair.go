@@ -92,7 +92,7 @@ func (r *run) newestVersions(s *source) (kept []int) {
 			ranks[i], withdrawn[i] = label.Rank(), label.Withdrawn
 			rows[id] = append(rows[id], i)
 		}
-		if label.Repaired || label.Rewritten || label.Revision > 0 {
+		if label.IsCorrection() {
 			r.repairing.corrected++
 			label.Repaired, label.Rewritten, label.Revision = false, false, 0
 			rec.Headers = append([]partition.Header{{Key: rowid.Header, Value: label.Append(nil, rec.Key)}}, rec.Headers...)
