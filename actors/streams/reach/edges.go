@@ -13,7 +13,7 @@ const MaxSwitchDelay = windows.Hour
 
 // CommonEdge returns the first time from at on where all windows of the old and the new queries end, if
 // the windows have changed. Each record then counts in the rows of exactly one of two tumbling
-// queries. It returns at if there is no such time within maxSwitchDelay of reached.
+// queries. It returns at if there is no such time within [MaxSwitchDelay] of reached.
 func CommonEdge(old, next []*sql.Query, at, reached windows.Tick) windows.Tick {
 	sameWindow := func(a, b *sql.Query) bool {
 		return reflect.DeepEqual(a.FixedWindow(), b.FixedWindow())
@@ -27,13 +27,16 @@ func CommonEdge(old, next []*sql.Query, at, reached windows.Tick) windows.Tick {
 // FirstEdge returns the first time from at up to limit where the windows of all queries end, or else at.
 func FirstEdge(queries []*sql.Query, at, limit windows.Tick) windows.Tick {
 	const maxRounds = 1000
-	for edge, round := at, 0; edge <= limit && round < maxRounds; round++ {
+
+	edge := at
+	for round := 0; edge <= limit && round < maxRounds; round++ {
 		latest := edge
 		for _, q := range queries {
 			if w := q.FixedWindow(); w != nil {
 				latest = max(latest, w.EndFrom(edge))
 			}
 		}
+
 		if latest == edge {
 			return edge
 		}
@@ -45,6 +48,7 @@ func FirstEdge(queries []*sql.Query, at, limit windows.Tick) windows.Tick {
 // SwitchAfterLoss returns the first switch time from at on for which the new queries need no record up to
 // the time lost.
 func SwitchAfterLoss(old, next []*sql.Query, at, lost windows.Tick) windows.Tick {
+	// A later switch never needs older records, so a binary search finds the time.
 	for latest := lost + LongestLookback(next); at < latest; {
 		if middle := at + (latest-at)/2; FirstInput(next, middle) > lost {
 			latest = middle
@@ -52,6 +56,7 @@ func SwitchAfterLoss(old, next []*sql.Query, at, lost windows.Tick) windows.Tick
 			at = middle + 1
 		}
 	}
+
 	// A window that the edit removes must end first, because no other row counts the deleted records.
 	complete := at
 	for _, q := range old {

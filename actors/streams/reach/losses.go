@@ -17,6 +17,7 @@ func PartialRows(queries []*sql.Query, newest, until windows.Tick) map[int]windo
 		if !q.KeepsState() {
 			continue
 		}
+
 		span := windows.UpTo(until)
 		if newest > windows.MinTick {
 			span.Until = min(until, SwitchAfterLoss(q.Parts(), q.Parts(), newest, newest))

@@ -7,7 +7,7 @@ import (
 	"github.com/gemello/gemello/sql"
 )
 
-// MovedRowsWarning is the warning for an edit for which movesRows holds.
+// MovedRowsWarning is the warning for an edit for which [MovesRows] holds.
 const MovedRowsWarning = "the edit changes when a session or the wait of a left join ends, so the records that are waiting at the switch may be missing or counted twice; " +
 	"to avoid that, give the changed query a new pipeline and topic, and start it with --from"
 

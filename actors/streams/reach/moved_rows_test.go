@@ -24,16 +24,16 @@ func TestWhichEditsMoveTheEndOfAWait(t *testing.T) {
 		query, from, to string
 		moves           bool
 	}{
-		{session, "9,", "3,", true},
-		{session, "60", "30", true},
-		{session, "v > 0", "v > 1", true},
-		{session, "BY id", "BY id, v", true},
-		{session, "SUM(v)", "COUNT(*) AS c, MAX(v)", false},
-		{session, "SELECT id", "SELECT w, id", false},
-		{join, "AND 6", "AND 2", true},
-		{join, "BETWEEN 0", "BETWEEN 1", false},
-		{join, "a.v", "a.v, b.w", false},
-		{strings.Replace(join, "LEFT", "", 1), "AND 6", "AND 2", false},
+		{query: session, from: "9,", to: "3,", moves: true},
+		{query: session, from: "60", to: "30", moves: true},
+		{query: session, from: "v > 0", to: "v > 1", moves: true},
+		{query: session, from: "BY id", to: "BY id, v", moves: true},
+		{query: session, from: "SUM(v)", to: "COUNT(*) AS c, MAX(v)", moves: false},
+		{query: session, from: "SELECT id", to: "SELECT w, id", moves: false},
+		{query: join, from: "AND 6", to: "AND 2", moves: true},
+		{query: join, from: "BETWEEN 0", to: "BETWEEN 1", moves: false},
+		{query: join, from: "a.v", to: "a.v, b.w", moves: false},
+		{query: strings.Replace(join, "LEFT", "", 1), from: "AND 6", to: "AND 2", moves: false},
 	} {
 		old, next := ends(c.query), ends(strings.Replace(c.query, c.from, c.to, 1))
 		if slices.Equal(old, next) == c.moves {
