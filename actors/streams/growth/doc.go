@@ -15,8 +15,11 @@
 //     to the cheaper plan.
 //
 // Tumbling windows need no edit in step 2: see in_place.go. If other operators have outlived their
-// input, the old run goes on with its state (see expired_input.go), and the status says that moved keys are split.
-// See also watermarks.go here, and growth_unmerged.go in package streams, which also makes step 1.
+// input, the old run goes on with its state (see expired_input.go in package handover), and the status says
+// that moved keys are split. For the watermarks of the new partitions, see watermarks.go.
+//
+// A [Planner] makes steps 2 and 3, and package handover makes step 4. Package streams makes step 1 in
+// growth.go, and its growth_unmerged.go covers the queries that have no plan for several partitions.
 //
 // # Invariants
 //

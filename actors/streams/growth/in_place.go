@@ -24,25 +24,37 @@ func (pl *Planner) GrowsInPlace(course *settings.Course, stored pipelines.Defini
 	if starting || single || !pl.Settings.Has(settings.SnapshotsReady) {
 		return false
 	}
+
 	for _, d := range course.Runs(stored) {
-		old, err := pl.catalog.PlanFor(&d, before == 1)
-		if err != nil {
-			return false
-		}
-		d.Regroup, d.RegroupOver = true, true
-		t, err := pl.catalog.Compile(&d)
-		// The cores of another source do not restart, and so would keep their plan.
-		if err != nil || !slices.Equal(t.SourceTopics(), []string{topic}) {
-			return false
-		}
-		keepsState := func(a, b *sql.Query) bool {
-			return slices.EqualFunc(a.Nodes(), b.Nodes(), samePlace) || (reach.TumblesOverRecords(a) && !acceptsLate(&d))
-		}
-		if !slices.EqualFunc(old, t.MergingPlan, keepsState) {
+		if !pl.stateFits(d, topic, before) {
 			return false
 		}
 	}
 	return true
+}
+
+// stateFits reports whether the state of one run fits the plan that regroups.
+func (pl *Planner) stateFits(d pipelines.Definition, topic string, before int32) bool {
+	old, err := pl.catalog.PlanFor(&d, before == 1)
+	if err != nil {
+		return false
+	}
+
+	d.Regroup, d.RegroupOver = true, true
+	regrouping, err := pl.catalog.Compile(&d)
+	if err != nil {
+		return false
+	}
+
+	// The cores of another source do not restart, and so would keep their plan.
+	if !slices.Equal(regrouping.SourceTopics(), []string{topic}) {
+		return false
+	}
+
+	return slices.EqualFunc(old, regrouping.MergingPlan, func(a, b *sql.Query) bool {
+		staysInPlace := slices.EqualFunc(a.Nodes(), b.Nodes(), samePlace)
+		return staysInPlace || (reach.TumblesOverRecords(a) && !acceptsLate(&d))
+	})
 }
 
 func samePlace(a, b *sql.Query) bool { return a.TwoStages == b.TwoStages && a.Exchange == b.Exchange }

@@ -9,7 +9,6 @@ import (
 	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/actors/streams/reach"
 	"github.com/gemello/gemello/persistence/recovery"
-	"github.com/gemello/gemello/sql"
 )
 
 // Planner decides what the growth of a source means for the course of a pipeline.
@@ -25,117 +24,120 @@ func NewPlanner(cat *catalog.Catalog) *Planner { return &Planner{Env: cat.Env, c
 // their metadata every five minutes by default.
 const KeysMoveFor = 10 * time.Minute
 
+// widening is the growth of one source.
+type widening struct {
+	topic       string
+	before      int32                  // the old number of partitions
+	width       settings.Width         // the new number
+	checkpoints []*recovery.Checkpoint // of the old partitions
+}
+
 // Entries returns the settings of step 2 for one pipeline, whose source had a number of partitions
 // before. It returns none if another node has made the step. A pipeline that is not affected only notes the
-// growth for regroupEdit.
+// growth, because a later edit may have to regroup.
 func (pl *Planner) Entries(values map[string][]byte, name, topic string, before int32, width settings.Width, checkpoints []*recovery.Checkpoint) ([]settings.Entry, error) {
 	var stored pipelines.Definition
 	course, err := settings.ParseCourse(name, values[settings.PipelineCourse+name])
 	if err != nil || pl.Settings.ParsePipeline(values[settings.Pipeline+name], &stored) != nil {
 		return nil, err
 	}
+
+	// The course may know of a growth that no checkpoint shows yet.
 	if known := course.Widths[topic]; known.TopicID == width.TopicID {
 		before = max(before, known.Partitions)
 	}
-	affected := func(d pipelines.Definition) bool { return pl.Affects(d, topic, before) }
-	splits := pl.CannotRegroup(&stored, topic)
-	runs, upgraded := append(course.Runs(stored), stored), pl.Settings.Has(settings.SnapshotsReady)
-	changes := slices.ContainsFunc(runs, affected)
-	unmerged := slices.ContainsFunc(runs, func(d pipelines.Definition) bool { return pl.catalog.NeedsOnePartition(&d, topic) })
-	if before >= width.Partitions || (!upgraded && !changes && !splits && !unmerged) {
+	w := widening{topic: topic, before: before, width: width, checkpoints: checkpoints}
+
+	effect := pl.effectOn(&course, stored, w)
+	upgraded := pl.Settings.Has(settings.SnapshotsReady)
+	switch {
+	case before >= width.Partitions:
+		// Another node has made the step.
+		return nil, nil
+
+	case !upgraded && effect.isNone():
+		// Beside a node of an earlier build, only an affected pipeline notes a growth.
 		return nil, nil
 	}
-	if changes && upgraded {
-		pl.inheritWatermarks(&course, stored, topic, before, width, checkpoints)
+
+	if effect.changesPlan && upgraded {
+		pl.inheritWatermarks(&course, stored, w)
 	}
-	if splits && !unmerged {
-		t, _ := pl.catalog.Compile(&stored) // cannotRegroup has compiled it
-		reach.NoteGap(&course, pl.Group.Now(), t.Plan, "topic %s has gained partitions, and a query with TIMESTAMP BY … OVER that accepts late records cannot merge them; in the open windows, %s", topic, SplitKeys)
+	if effect.splitsKeys && !effect.unmerged { // an unmerged pipeline has its own warning
+		reach.NoteGap(&course, pl.Group.Now(), pl.catalog.Plan(&stored),
+			"topic %s has gained partitions, and a query with TIMESTAMP BY … OVER that accepts late records cannot merge them; in the open windows, %s", topic, SplitKeys)
 	}
-	switch {
-	case !changes:
-	case isSteady(checkpoints, name) && pl.GrowsInPlace(&course, stored, topic, before):
-		for i := range course.Previous {
-			pl.regroup(&course.Previous[i], *course.Previous[i].Definition, topic)
-		}
-		course.Switched = pl.Group.Now()
-	default:
-		if course.Deciding == 0 {
-			course.Hold(stored, pl.Settings.Version()+1)
-		}
-		for i := 0; before == 1 && i < len(course.Previous); i++ {
-			course.Previous[i].Single = append(course.Previous[i].Single, topic)
-		}
-		course.Current.Grown = topic
+	if effect.changesPlan {
+		pl.changePlan(&course, name, stored, w)
 	}
 	pl.regroup(&course.Current, stored, topic)
-	course.KeysMoved, course.Grew = nil, pl.Group.Now().UTC()
+	pl.noteWidth(&course, w)
+
+	e, err := course.Entry(name)
+	return []settings.Entry{e}, err
+}
+
+// effects says what a growth does to a pipeline.
+type effects struct {
+	splitsKeys  bool // the stored definition cannot merge the parts of a key that moves
+	changesPlan bool // a run needs another plan
+	unmerged    bool // a run has no plan for several partitions
+}
+
+func (e effects) isNone() bool { return e == effects{} }
+
+// effectOn returns what a growth does to the runs of a course.
+func (pl *Planner) effectOn(course *settings.Course, stored pipelines.Definition, w widening) effects {
+	runs := append(course.Runs(stored), stored) // Runs leaves out a run that waits for its switch time
+	return effects{
+		splitsKeys:  pl.CannotRegroup(&stored, w.topic),
+		changesPlan: slices.ContainsFunc(runs, func(d pipelines.Definition) bool { return pl.Affects(d, w.topic, w.before) }),
+		unmerged:    slices.ContainsFunc(runs, func(d pipelines.Definition) bool { return pl.catalog.NeedsOnePartition(&d, w.topic) }),
+	}
+}
+
+// changePlan moves a pipeline to its plan for the grown source: in place if possible, and otherwise by an edit.
+func (pl *Planner) changePlan(course *settings.Course, name string, stored pipelines.Definition, w widening) {
+	if isSteady(w.checkpoints, name) && pl.GrowsInPlace(course, stored, w.topic, w.before) {
+		for i := range course.Previous {
+			pl.regroup(&course.Previous[i], *course.Previous[i].Definition, w.topic)
+		}
+		course.Switched = pl.Group.Now() // KeysMoveFor counts from here
+		return
+	}
+
+	// An edit that still waits for its switch time serves the growth too.
+	if course.Deciding == 0 {
+		course.Hold(stored, pl.Settings.Version()+1)
+	}
+	course.Current.Grown = w.topic
+
+	// The state of the old runs fits only their plan for one partition.
+	if w.before == 1 {
+		for i := range course.Previous {
+			course.Previous[i].Single = append(course.Previous[i].Single, w.topic)
+		}
+	}
+}
+
+// noteWidth stores that a course is prepared for a growth, and that the keys have begun to move.
+func (pl *Planner) noteWidth(course *settings.Course, w widening) {
+	course.KeysMoved = nil
+	course.Grew = pl.Group.Now().UTC()
+
 	if course.Widths == nil {
 		course.Widths = map[string]settings.Width{}
 	}
-	course.Widths[topic] = width
-	e, err := course.Entry(name)
-	return []settings.Entry{e}, err
+	course.Widths[w.topic] = w.width
 }
 
 // SplitKeys says what becomes of a key whose records are in two partitions of a run that does not regroup.
 const SplitKeys = "a key that has moved gets one row from each of its partitions, which you must add up, " +
 	"and INCREASE, sessions, joins and similar operators do not connect its records across the move"
 
-// Affects reports whether a definition needs another plan when a topic gains partitions.
-func (pl *Planner) Affects(d pipelines.Definition, topic string, before int32) bool {
-	single, several, regrouped := pl.CountShuffles(d, topic)
-	return several != regrouped || (before == 1 && single != several)
-}
-
-// CannotRegroup reports whether a definition has windows over a topic that always rely on the partition key.
-func (pl *Planner) CannotRegroup(d *pipelines.Definition, topic string) bool {
-	t, _ := pl.catalog.Compile(d) // a definition that does not compile has no plans
-	return acceptsLate(d) && slices.ContainsFunc(sql.Leaves(t.Plan), func(q *sql.Query) bool {
-		return q.Source == topic && q.Window != nil && len(q.Over) > 0
-	})
-}
-
-func acceptsLate(d *pipelines.Definition) bool {
-	return d.OnLate == "accept" || d.OnOutOfOrder == "accept"
-}
-
 // regroup makes step 3 for a run, if its definition relies on the partition key of a topic.
 func (pl *Planner) regroup(run *settings.Run, d pipelines.Definition, topic string) {
 	if pl.ReliesOnKey(d, topic) {
 		run.Regroups, run.RegroupsOver = true, pl.Settings.Has(settings.SnapshotsReady)
 	}
-}
-
-// CountShuffles counts the shuffles in the queries of a definition that read a topic: for one partition,
-// for several, and for a run that regroups. All are 0 if the definition cannot run over several.
-func (pl *Planner) CountShuffles(d pipelines.Definition, topic string) (single, several, regrouped int) {
-	count := func(queries []*sql.Query) (n int) {
-		for _, q := range queries {
-			reads := slices.ContainsFunc(q.Leaves(), func(leaf *sql.Query) bool { return leaf.Source == topic })
-			for _, node := range q.Nodes() {
-				if reads && (node.TwoStages || node.Exchange) {
-					n++
-				}
-			}
-		}
-		return n
-	}
-	d.Regroup, d.RegroupOver = false, false
-	t, err := pl.catalog.Compile(&d)
-	if err != nil || t.Unmergeable != nil {
-		return 0, 0, 0
-	}
-	d.Regroup, d.RegroupOver = true, pl.Settings.Has(settings.SnapshotsReady)
-	regrouping, err := pl.catalog.Compile(&d)
-	if err != nil || regrouping.Unmergeable != nil {
-		regrouping = t
-	}
-	return count(t.Plan), count(t.MergingPlan), count(regrouping.MergingPlan)
-}
-
-// ReliesOnKey reports whether a definition saves a shuffle because it groups by the partition key of a topic.
-func (pl *Planner) ReliesOnKey(d pipelines.Definition, topic string) bool {
-	_, several, regrouped := pl.CountShuffles(d, topic)
-	return several != regrouped
 }

@@ -46,41 +46,51 @@ func clockRangeOf(checkpoints []*recovery.Checkpoint, id string) clockRange {
 }
 
 // inheritWatermarks adds the watermarks of a topic's new partitions to a course that still has the runs from
-// before the growth. checkpoints are those of the old partitions.
-func (pl *Planner) inheritWatermarks(course *settings.Course, stored pipelines.Definition, topic string, before int32, width settings.Width, checkpoints []*recovery.Checkpoint) {
-	added := settings.AddedPartitions{Topic: topic, Width: width, First: before, Watermarks: map[string]windows.Tick{}}
-	now, exposed := pl.Group.Now().UTC(), windows.Unset
+// before the growth.
+func (pl *Planner) inheritWatermarks(course *settings.Course, stored pipelines.Definition, w widening) {
+	added := settings.AddedPartitions{Topic: w.topic, Width: w.width, First: w.before, Watermarks: map[string]windows.Tick{}}
+	now := pl.Group.Now().UTC()
+	exposed := windows.Unset // the latest time of a record that can give a second row
+
 	for _, d := range course.Runs(stored) {
 		t, _ := pl.catalog.Compile(&d) // a definition that does not compile has no plans
 		for _, reader := range slices.Concat(pipelines.SourceReaders(&d, t.Plan), pipelines.SourceReaders(&d, t.MergingPlan)) {
-			clocks := clockRangeOf(checkpoints, reader.ID)
+			clocks := clockRangeOf(w.checkpoints, reader.ID)
 			if reader.Leaf.Timestamp == nil || clocks.greatest == windows.Unset {
-				continue
+				continue // the reader has no watermark of event times
 			}
+
 			if plan := reader.Leaf.TimePlan(); clocks.greatest > added.Watermarks[plan] {
 				added.Watermarks[plan] = clocks.greatest
 			}
+
 			clocks.arrival = min(clocks.arrival, windows.TickOf(now))
-			earliest := clocks.greatest // that the record of a moved key can count for
-			if width.Partitions%before != 0 {
-				earliest = clocks.least // keys also move between the old partitions
-			}
-			earliest = max(earliest, clocks.arrival-d.Late)
-			if last := lastUnmerged(t.Plan, reader, clocks); reader.Root.KeepsState() && last+reader.Root.Grace >= earliest {
+			last := lastUnmerged(t.Plan, reader, clocks)
+			if reader.Root.KeepsState() && last+reader.Root.Grace >= w.earliestMoved(clocks, d.Late) {
 				exposed = max(exposed, last)
 			}
 		}
 	}
+
 	if len(added.Watermarks) > 0 {
 		course.Added = append(course.Added, added)
 	}
 	if exposed != windows.Unset {
 		reach.AddGap(course, settings.Gap{
 			Text: fmt.Sprintf("topic %s has gained partitions; if a key that has moved still sends a record with a time up to %s, "+
-				"that record is processed apart from the key's earlier records, so it can give a second row", topic, exposed),
+				"that record is processed apart from the key's earlier records, so it can give a second row", w.topic, exposed),
 			Until: now.Add(stored.Late.Duration() + reach.GapShownFor),
 		})
 	}
+}
+
+// earliestMoved returns the earliest time that the record of a moved key can count for.
+func (w widening) earliestMoved(clocks clockRange, late windows.Tick) windows.Tick {
+	watermark := clocks.greatest
+	if w.width.Partitions%w.before != 0 {
+		watermark = clocks.least // keys also move between the old partitions
+	}
+	return max(watermark, clocks.arrival-late)
 }
 
 // lastUnmerged returns the latest time of a record whose first row may be written without merging the partitions.
@@ -92,13 +102,15 @@ func lastUnmerged(queries []*sql.Query, reader pipelines.SourceReader, clocks cl
 	case len(reader.Leaf.Over) > 0:
 		reached = max(reached, clocks.arrival) // checkpoints lack the times of keys
 	}
+
 	first := reader.Root
 	if reader.Leaf.Window != nil {
 		first = reader.Leaf
 	}
+
 	last := reach.LastRowTime([]*sql.Query{first}, reached)
 	if reach.ExcludesEnd(first) {
-		last--
+		last-- // a record at the end belongs to the next window
 	}
 	return last
 }
