@@ -14,16 +14,30 @@ import (
 
 const timedActor = "actor.f(devices TIMESTAMP BY t PARTITION BY deviceId)"
 
-// editOf returns the course of an edit that has just held a run with a query.
-func editOf(t *testing.T, query string, held settings.Run) (*Steerer, *settings.Course, pipeline.Definition) {
+// takeoverOf returns an edit that has just held a run with a query, and keeps that query.
+func takeoverOf(t *testing.T, query string, held settings.Run) *takeover {
 	t.Helper()
 	st := New(&catalog.Catalog{Env: catalog.Env{Log: &eventlog.Log{}, Group: &host.Group{}, Shuffles: make([]eventlog.TopicSpec, 1)}}, nil)
 	st.Group.Clock = func() (at, stamp time.Time) { return at, stamp }
+
 	d := pipeline.Default()
-	d.Name, d.Query, d.Actors, d.Functions = "p", query, `{"f":"1"}`, `{"f":"old","g":"old"}`
+	d.Name = "p"
+	d.Query = query
+	d.Actors = `{"f":"1"}`
+	d.Functions = `{"f":"old","g":"old"}`
+	compiled, err := st.catalog.Compile(&d)
+	if err != nil {
+		t.Fatal(err)
+	}
+
 	course := &settings.Course{Current: held}
 	course.Hold(d, 2)
-	return st, course, d
+	return &takeover{
+		Steerer: st,
+		course:  course,
+		old:     compiledRun{Compiled: compiled, run: &course.Previous[0], def: &d},
+		next:    compiledRun{Compiled: compiled, run: &course.Current, def: &d},
+	}
 }
 
 func TestTheSwitchTimeOfAnEditWithAnActor(t *testing.T) {
@@ -40,11 +54,12 @@ func TestTheSwitchTimeOfAnEditWithAnActor(t *testing.T) {
 		"other times do not wait":      {window: "Tumbling(day, 1)", retimed: true, want: reached, gaps: 1},
 		"moved rows stay in their run": {window: "Tumbling(second, 1)", held: settings.Run{Retimed: true, After: new(reached)}, want: reached + windows.Second},
 	} {
-		st, course, d := editOf(t, "SELECT COUNT(*) FROM "+timedActor+" GROUP BY "+c.window, c.held)
-		queries, err := st.catalog.PlanFor(&d, true)
-		course.Current.Retimed = c.retimed
-		if got := st.actorSwitchTime(course, queries, queries, 0, reached); err != nil || got != c.want || len(course.Gaps) != c.gaps {
-			t.Errorf("%s: got %s and %v, want %s: %v", name, got, course.Gaps, c.want, err)
+		edit := takeoverOf(t, "SELECT COUNT(*) FROM "+timedActor+" GROUP BY "+c.window, c.held)
+		edit.reached = reached
+		edit.next.run.Retimed = c.retimed
+
+		if got := edit.actorSwitchTime(0); got != c.want || len(edit.course.Gaps) != c.gaps {
+			t.Errorf("%s: got %s and %v, want %s", name, got, edit.course.Gaps, c.want)
 		}
 	}
 }

@@ -6,12 +6,13 @@
 //  1. Hold. The apply stores the new definition, and keeps the old one in the pipeline's course. Each
 //     core stops the old run in a lane, and commits a time that none of its rows is later than.
 //  2. Decide. A node that has seen all of these checkpoints stores the switch time in the course,
-//     with the offsets from which the later rows can be computed. If those records have expired, see
-//     expired_input.go.
+//     with the offsets from which the later rows can be computed: see decide.go, switch_time.go and
+//     place.go. If those records have expired, see expired_input.go.
 //  3. Switch. The old run goes on, and writes the rows up to the switch time. The new run catches up in
 //     a lane, and writes the later rows. The runs have different IDs, so they are apart on the shuffle
 //     topic too. Only the cores that write rows look at the switch time.
-//  4. Retire. When the old run has passed the switch time everywhere, a node removes it from the course.
+//  4. Retire. When the old run has passed the switch time everywhere, a node removes it from the course:
+//     see settle.go and retire.go.
 //
 // # Example
 //

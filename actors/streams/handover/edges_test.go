@@ -18,6 +18,7 @@ func TestEditsAndBackfillsOnTheEdgeOfAWindow(t *testing.T) {
 			}
 			return queries
 		}
+
 		old, next := plan("Tumbling(minute, 2)"), plan("Tumbling(minute, 5, 'Europe/Rome') HOLD Duration(hour, 1)")
 		if got := reach.CommonEdge(old, next, midnight+2*minute, midnight+3*minute); got != midnight+10*minute {
 			t.Errorf("%q: the switch time is %s", bounds, got)
@@ -25,8 +26,10 @@ func TestEditsAndBackfillsOnTheEdgeOfAWindow(t *testing.T) {
 		if got := reach.OldestNeeded(old, midnight-1); got != midnight-2*minute {
 			t.Errorf("%q: the row of midnight is computed from %s on", bounds, got)
 		}
+
 		held := map[string][]heldRun{"s": {{written: midnight - 1}}}
-		if includeRowsAtWatermark(held, next); held["s"][0].written != wantWritten {
+		includeRowsAtWatermark(held, next)
+		if held["s"][0].written != wantWritten {
 			t.Errorf("%q: with the watermark at midnight, the rows up to %s count as written", bounds, held["s"][0].written)
 		}
 	}

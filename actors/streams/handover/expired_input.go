@@ -6,7 +6,6 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams/reach"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -16,7 +15,7 @@ import (
 
 // How an edit takes over when retention has deleted input that the new run would need.
 //
-// Only the old run has the state of that input. So step 2 in package handover moves the switch time ahead,
+// Only the old run has the state of that input. So step 2 moves the switch time ahead,
 // until no later row depends on a deleted record. Both runs read all records until then.
 //
 // # Example
@@ -36,10 +35,7 @@ func rewindCovers(old, next []*sql.Query, shuffled bool) bool {
 	if shuffled && slices.ContainsFunc(old, func(q *sql.Query) bool { return q.KeepsState() && !reach.TumblesOverRecords(q) }) {
 		return false
 	}
-	sameInput := func(a, b *sql.Query) bool {
-		return a.Reach() == b.Reach() && reflect.DeepEqual(a.Window, b.Window) &&
-			a.Source == b.Source && sameText(a.Timestamp, b.Timestamp) && sameText(a.Where, b.Where)
-	}
+
 	for _, q := range next {
 		covers := func(o *sql.Query) bool {
 			return o.Within() >= q.Within() && slices.EqualFunc(o.Nodes(), q.Nodes(), sameInput)
@@ -49,6 +45,13 @@ func rewindCovers(old, next []*sql.Query, shuffled bool) bool {
 		}
 	}
 	return true
+}
+
+// sameInput reports whether two steps keep the same records for the same time.
+func sameInput(a, b *sql.Query) bool {
+	sameWindow := a.Reach() == b.Reach() && reflect.DeepEqual(a.Window, b.Window)
+	sameRecords := a.Source == b.Source && sameText(a.Timestamp, b.Timestamp) && sameText(a.Where, b.Where)
+	return sameWindow && sameRecords
 }
 
 func sameText(a, b *sql.Expr) bool {
@@ -64,59 +67,90 @@ type lostInput struct {
 	upTo  windows.Tick
 }
 
-// findLostInput returns the newest deleted input that the current run of a course needs for the rows after
-// a time. newest is the latest time that the held run has seen on any partition.
-func (st *Steerer) findLostInput(ctx context.Context, course *settings.Course, d *pipelines.Definition, held map[string][]heldRun, after, newest windows.Tick) (lostInput, error) {
-	t, _ := st.catalog.Compile(d) // decide has compiled both
-	before, _ := st.catalog.Compile(course.Previous[len(course.Previous)-1].Definition)
-	covered := rewindCovers(before.Plan, t.Plan, len(held[before.Shuffle.Name]) > 0)
-	needed := reach.FirstInput(t.Plan, after) - 1
-	lost := lostInput{upTo: needed}
-	for _, topic := range t.SourceTopics() {
-		there, err := st.Log.Offsets(ctx, topic)
-		if errors.Is(err, eventlog.ErrNoTopic) {
-			continue
-		}
+// findLostInput returns the newest deleted input that the new run needs for the rows after a time.
+func (t *takeover) findLostInput(ctx context.Context, after windows.Tick) (lostInput, error) {
+	covered := rewindCovers(t.old.Plan, t.next.Plan, t.wasShuffled())
+	neededAfter := reach.FirstInput(t.next.Plan, after) - 1
+
+	lost := lostInput{upTo: neededAfter} // older losses do no harm
+	for _, topic := range t.next.SourceTopics() {
+		upTo, err := t.newestLost(ctx, topic, neededAfter, covered)
 		if err != nil {
-			return lost, err
+			return lostInput{}, err
 		}
-		offsets, err := st.catalog.OffsetsFor(ctx, d, t.Plan, topic, needed, there)
-		if err != nil {
-			return lost, err
-		}
-		for p, h := range held[topic][:min(len(held[topic]), len(offsets))] {
-			r, origin := there[int32(p)], h.from
-			if p < len(course.Origin[topic]) {
-				origin = course.Origin[topic][p]
-			}
-			if r.Start <= origin {
-				continue
-			}
-			if missed := h.newestMissed(d.Early); missed > lost.upTo {
-				lost = lostInput{topic, missed}
-			}
-			if h.rewind >= r.Start && (covered || offsets[p] > r.Start) {
-				continue
-			}
-			upTo := h.newest
-			if upTo == windows.Unset {
-				upTo = newest
-			}
-			if h.logTime && d.Arrival != "read" { // other timestamps say nothing about the records before them
-				oldest, err := st.Log.FirstMatch(ctx, topic, int32(p), r.Start, r.Stable, func(*eventlog.Record) bool { return true })
-				if err != nil {
-					return lost, err
-				}
-				if oldest != nil {
-					upTo = min(upTo, windows.TickOf(oldest.Timestamp)+min(d.Early, windows.MaxSpan)+expiryMargin)
-				}
-			}
-			if upTo > lost.upTo {
-				lost = lostInput{topic, upTo}
-			}
+		if upTo > lost.upTo {
+			lost = lostInput{topic: topic, upTo: upTo}
 		}
 	}
 	return lost, nil
+}
+
+// newestLost returns the latest possible time of a deleted record of one source, or Unset. It leaves out the
+// partitions that are known to have all records after neededAfter. covered is the result of rewindCovers.
+func (t *takeover) newestLost(ctx context.Context, topic string, neededAfter windows.Tick, covered bool) (windows.Tick, error) {
+	there, err := t.Log.Offsets(ctx, topic)
+	if errors.Is(err, eventlog.ErrNoTopic) {
+		return windows.Unset, nil
+	}
+	if err != nil {
+		return 0, err
+	}
+	indexed, err := t.catalog.OffsetsFor(ctx, t.next.def, t.next.Plan, topic, neededAfter, there)
+	if err != nil {
+		return 0, err
+	}
+
+	newest := windows.Unset
+	for p := range min(len(t.held[topic]), len(indexed)) {
+		h := &t.held[topic][p]
+		retained := there[int32(p)]
+		if retained.Start <= t.originOf(topic, p) {
+			continue // retention has deleted no record of this pipeline
+		}
+		newest = max(newest, h.newestMissed(t.next.def.Early))
+
+		// The new run starts at the rewind point, or earlier if it needs other records than the old run.
+		hasRewindPoint := h.rewind >= retained.Start
+		hasOtherRecords := covered || indexed[p] > retained.Start
+		if hasRewindPoint && hasOtherRecords {
+			continue
+		}
+
+		deleted, err := t.newestDeleted(ctx, topic, int32(p), retained)
+		if err != nil {
+			return 0, err
+		}
+		newest = max(newest, deleted)
+	}
+	return newest, nil
+}
+
+// originOf returns the first offset that any run may read in a partition in which the old run is held.
+func (t *takeover) originOf(topic string, p int) int64 {
+	if origin := t.course.Origin[topic]; p < len(origin) {
+		return origin[p]
+	}
+	return t.held[topic][p].from
+}
+
+// newestDeleted returns the latest possible time of a record before the retained offsets of a partition.
+func (t *takeover) newestDeleted(ctx context.Context, topic string, p int32, retained eventlog.Range) (windows.Tick, error) {
+	h := &t.held[topic][p]
+	seen := h.newest
+	if seen == windows.Unset {
+		seen = t.newest
+	}
+
+	// The oldest record says something about the records before it only if arrival is the log's own timestamp.
+	if !h.logTime || t.next.def.Arrival == "read" {
+		return seen, nil
+	}
+
+	oldest, err := t.Log.FirstMatch(ctx, topic, p, retained.Start, retained.Stable, func(*eventlog.Record) bool { return true })
+	if err != nil || oldest == nil {
+		return seen, err
+	}
+	return min(seen, windows.TickOf(oldest.Timestamp)+min(t.next.def.Early, windows.MaxSpan)+expiryMargin), nil
 }
 
 // newestMissed returns the latest possible time of a record that the held run has lost, or Unset. The rewind
@@ -133,20 +167,26 @@ func (h *heldRun) newestMissed(early windows.Tick) windows.Tick {
 const expiryMargin = 10 * windows.Minute
 
 // awaitLostInput returns the switch time of an edit, given the time that would do if no input were lost.
-func (st *Steerer) awaitLostInput(course *settings.Course, old, next []*sql.Query, at windows.Tick, lost lostInput) windows.Tick {
-	held, run := &course.Previous[len(course.Previous)-1], &course.Current
+func (t *takeover) awaitLostInput(at windows.Tick, lost lostInput) windows.Tick {
+	old, next := t.old.run, t.next.run
+
 	switch {
 	case lost.topic == "":
-		if len(course.Previous) > 1 && held.After != nil && at == *held.After {
-			run.Expired = held.Expired // this edit replaces an edit that still waits
+		// An edit that replaces a waiting edit has that edit's switch time, and so waits for the same reason.
+		replacesWaitingEdit := len(t.course.Previous) > 1 && old.After != nil && at == *old.After
+		if replacesWaitingEdit {
+			next.Expired = old.Expired
 		}
-	case run.Inherits, run.Retimed, !st.Settings.Has(settings.SnapshotsReady): // the old run cannot go on
-		reach.NoteGap(course, st.Group.Now(), next, "retention had deleted older records of topic %s, so the first rows after the switch may be missing or partial; "+
-			"keep the topic's records for at least %s", lost.topic, reach.LongestLookback(next).Duration())
-		course.Began = new(max(*course.Began, lost.upTo))
-	default:
-		run.Expired = lost.topic
-		return reach.SwitchAfterLoss(old, next, at, lost.upTo)
+		return at
+
+	case next.Inherits, next.Retimed, !t.Settings.Has(settings.SnapshotsReady):
+		// The old run cannot go on: it is suspended, it would stall an actor, or no snapshot has its state.
+		t.noteGap("retention had deleted older records of topic %s, so the first rows after the switch may be missing or partial; "+
+			"keep the topic's records for at least %s", lost.topic, reach.LongestLookback(t.next.Plan).Duration())
+		t.course.Began = new(max(*t.course.Began, lost.upTo))
+		return at
 	}
-	return at
+
+	next.Expired = lost.topic
+	return reach.SwitchAfterLoss(t.old.Plan, t.next.Plan, at, lost.upTo)
 }

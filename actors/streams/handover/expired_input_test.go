@@ -24,13 +24,13 @@ func TestAnEditWaitsUntilNoRowNeedsADeletedRecord(t *testing.T) {
 	const month = "Tumbling(month, 1)"
 	lost := windows.TickOf(time.Date(2026, 1, 31, 12, 0, 0, 0, time.UTC))
 	for _, c := range []struct{ old, next, want string }{
-		{month, month, "02-01 00:00"}, // although 31 days before the end of February are lost
-		{month, month + " HOLD Duration(hour, 6)", "02-01 00:00"},
-		{month, month + " HOLD Duration(day, 1)", "03-01 00:00"},
-		{month, "Tumbling(hour, 1)", "02-01 00:00"},
-		{"Tumbling(hour, 1)", month, "02-01 00:00"},
-		{"Hopping(day, 10, 1)", "Hopping(day, 10, 1)", "02-10 00:00"},
-		{"SessionWindow(hour, 1, 24)", "SessionWindow(hour, 1, 24)", "02-02 13:00"},
+		{old: month, next: month, want: "02-01 00:00"}, // although 31 days before the end of February are lost
+		{old: month, next: month + " HOLD Duration(hour, 6)", want: "02-01 00:00"},
+		{old: month, next: month + " HOLD Duration(day, 1)", want: "03-01 00:00"},
+		{old: month, next: "Tumbling(hour, 1)", want: "02-01 00:00"},
+		{old: "Tumbling(hour, 1)", next: month, want: "02-01 00:00"},
+		{old: "Hopping(day, 10, 1)", next: "Hopping(day, 10, 1)", want: "02-10 00:00"},
+		{old: "SessionWindow(hour, 1, 24)", next: "SessionWindow(hour, 1, 24)", want: "02-02 13:00"},
 	} {
 		old, next := countsBy(t, "GROUP BY deviceId, "+c.old), countsBy(t, "GROUP BY deviceId, "+c.next)
 		if at := reach.SwitchAfterLoss(old, next, reach.LastRowTime(old, lost), lost); at.Time().UTC().Format("01-02 15:04") != c.want {
@@ -45,11 +45,11 @@ func TestRewindPointsCoverOnlyTheSameRecords(t *testing.T) {
 		old, next      string
 		shuffled, want bool
 	}{
-		{daily, daily + " HAVING COUNT(*) > 1", true, true},
-		{"WHERE v > 1 " + daily, daily, false, false},
-		{daily, rolling, false, false},
-		{rolling, rolling, false, true},
-		{rolling, rolling, true, false},
+		{old: daily, next: daily + " HAVING COUNT(*) > 1", shuffled: true, want: true},
+		{old: "WHERE v > 1 " + daily, next: daily, shuffled: false, want: false},
+		{old: daily, next: rolling, shuffled: false, want: false},
+		{old: rolling, next: rolling, shuffled: false, want: true},
+		{old: rolling, next: rolling, shuffled: true, want: false},
 	} {
 		if rewindCovers(countsBy(t, c.old), countsBy(t, c.next), c.shuffled) != c.want {
 			t.Errorf("wrong result for %+v", c)

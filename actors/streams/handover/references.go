@@ -1,7 +1,7 @@
 package handover
 
 import (
-	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
@@ -18,37 +18,51 @@ import (
 func referenceTimes(cores []streams.CommittedCore, d *pipelines.Definition) map[string][]settings.ReferenceTime {
 	all := map[string][]settings.ReferenceTime{}
 	for _, name := range d.References.Names() {
-		key, passed, timed := pipeline.ReferenceKey(d.Name, name), map[uint64]windows.Tick{}, false
-		for _, core := range cores {
-			for _, v := range streams.ReferencesOf(core.Checkpoint)[key] {
-				if timed = timed || v.Passed != 0; passed[v.ID] == 0 || v.Passed != 0 && v.Passed < passed[v.ID] {
-					passed[v.ID] = v.Passed
-				}
-			}
-		}
+		key := pipeline.ReferenceKey(d.Name, name)
+		passed, timed := earliestPassed(cores, key)
 		if !timed || len(passed) < 2 {
-			continue
+			continue // no such join has switched its version
 		}
-		for id, at := range passed {
-			all[key] = append(all[key], settings.ReferenceTime{ID: id, Passed: at})
+
+		for _, id := range slices.Sorted(maps.Keys(passed)) {
+			all[key] = append(all[key], settings.ReferenceTime{ID: id, Passed: passed[id]})
 		}
-		slices.SortFunc(all[key], func(a, b settings.ReferenceTime) int { return cmp.Compare(a.ID, b.ID) })
 	}
 	return all
 }
 
+// earliestPassed returns when the first core switched to each version of a reference, or 0 for a version
+// without such a time. It also reports whether any version has a time.
+func earliestPassed(cores []streams.CommittedCore, key string) (passed map[uint64]windows.Tick, timed bool) {
+	passed = map[uint64]windows.Tick{}
+	for _, core := range cores {
+		for _, v := range streams.ReferencesOf(core.Checkpoint)[key] {
+			hasTime := v.Passed != 0
+			timed = timed || hasTime
+
+			if known := passed[v.ID]; known == 0 || (hasTime && v.Passed < known) {
+				passed[v.ID] = v.Passed
+			}
+		}
+	}
+	return passed, timed
+}
+
 // noteDeletedVersions notes a gap for each reference that has lost a version which the rows after a
 // time need. That happens if the new queries look further back than the old queries did.
-func (st *Steerer) noteDeletedVersions(course *settings.Course, cores []streams.CommittedCore, name string, queries []*sql.Query, after windows.Tick) {
+func (t *takeover) noteDeletedVersions(after windows.Tick) {
+	queries := t.next.Plan
 	for _, reference := range sql.JoinedReferences(queries) {
+		key := pipeline.ReferenceKey(t.next.def.Name, reference)
 		upTo := windows.MinTick
-		for _, core := range cores {
-			if kept := streams.ReferencesOf(core.Checkpoint)[pipeline.ReferenceKey(name, reference)]; len(kept) > 0 && kept[0].Reached != 0 {
+		for _, core := range t.cores {
+			if kept := streams.ReferencesOf(core.Checkpoint)[key]; len(kept) > 0 && kept[0].Reached != 0 {
 				upTo = max(upTo, kept[0].Reached)
 			}
 		}
+
 		if reach.LongestLookback(queries) > 0 && upTo > reach.OldestNeeded(queries, after) {
-			reach.NoteGap(course, st.Group.Now(), queries, "earlier versions of the reference data %s had been deleted, so the records up to %s were joined with a later version", reference, upTo)
+			t.noteGap("earlier versions of the reference data %s had been deleted, so the records up to %s were joined with a later version", reference, upTo)
 		}
 	}
 }

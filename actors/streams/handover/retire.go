@@ -5,12 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams"
-	"github.com/gemello/gemello/actors/streams/growth"
+	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/actors/streams/reach"
-	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
@@ -20,58 +18,42 @@ import (
 // before the switch time. The next run then writes the rows of such records.
 const silentFor = 10 * time.Minute
 
-// settle notes that the current run of a course has caught up, and retires the oldest run if it has
-// written all of its rows (step 4 in package handover). It reports whether the course has changed.
-func (st *Steerer) settle(ctx context.Context, course *settings.Course, d *pipelines.Definition) (changed bool, err error) {
-	run := &course.Current
-	cores, err := st.runner.CommittedCores(ctx, func(o *pipelines.Definition) bool { return o.Name == d.Name })
-	if err != nil || !st.runner.CoversInputs(cores, d) {
-		return false, err
-	}
-	current := func(o *pipelines.Definition) bool { return o.Name == d.Name && o.Run == run.Number }
-	for _, core := range cores {
-		// A core that has only earlier runs has no reason to commit the settings of the current run.
-		unaware := core.SettingsVersion < run.Number && core.HasRun(current)
-		if unaware || slices.ContainsFunc(core.Entries(d.Name), func(at *recovery.PipelineClock) bool { return at.Lane.Behind }) {
-			return false, nil
-		}
-		// A core whose old run is not held any more has created the new run.
-		if start, ok := run.Start(core.Topic, core.Partition); ok && core.Offset < start.End && !run.Begun {
-			if unread, err := st.hasUnread(ctx, &core, start.End); unread || err != nil {
-				return false, err
-			}
-		}
-	}
-	changed, run.Begun = !run.Begun, true
-	if len(course.Previous) == 0 {
-		queries, err := st.catalog.PlanFor(d, true)
-		version := st.Settings.Version()
-		return changed || err == nil && endRegrouping(course, d, queries, cores, st.Group.Now(), version+1), err
-	}
+// retire removes one previous run of a course that has no rows left to write, and reports whether there was such a run.
+func (st *Steerer) retire(ctx context.Context, course *settings.Course, name string) (bool, error) {
 	if dropReplacedRun(course) {
 		return true, nil
 	}
-	finished, everywhere, err := st.hasFinished(ctx, course, d.Name)
+
+	finished, everywhere, err := st.hasFinished(ctx, course, name)
 	if err != nil || !finished {
-		return changed, err
+		return false, err
 	}
-	if course.Previous = course.Previous[1:]; len(course.Previous) > 0 {
-		run = &course.Previous[0]
-	}
+	course.Previous = course.Previous[1:]
+
+	// The next run takes on the earlier rows that a silent partition may still get records for.
 	if !everywhere {
-		run.After = nil
+		next := &course.Current
+		if len(course.Previous) > 0 {
+			next = &course.Previous[0]
+		}
+		next.After = nil
 	}
 	return true, nil
 }
 
 // dropReplacedRun removes a run that was edited again before its own switch time, and so has no rows to
-// write. Such a run would otherwise count against maxPrevious for as long as the oldest run goes on.
+// write. Such a run would otherwise count against the limit on previous runs in package change, for as long as
+// the oldest run goes on.
 func dropReplacedRun(course *settings.Course) bool {
 	last := len(course.Previous) - 1
 	run := &course.Previous[last]
-	if last == 0 || run.Expired == "" || *run.After != *run.Until || run.Retimed || course.Current.Retimed {
+
+	replacedWhileWaiting := last > 0 && run.Expired != "" && *run.After == *run.Until
+	retimes := run.Retimed || course.Current.Retimed // Retimed compares a run with the run just before it
+	if !replacedWhileWaiting || retimes {
 		return false
 	}
+
 	course.Previous = course.Previous[:last]
 	return true
 }
@@ -81,88 +63,142 @@ func dropReplacedRun(course *settings.Course) bool {
 func (st *Steerer) hasFinished(ctx context.Context, course *settings.Course, name string) (finished, everywhere bool, err error) {
 	old := &course.Previous[0]
 	if *old.Until == windows.Unset {
-		return true, true, nil
+		return true, true, nil // the run has no rows at all
 	}
+
 	cores, err := st.coresOfRun(ctx, name, old)
 	if err != nil || !st.runner.CoversInputs(cores, old.Definition) {
 		return false, false, err
 	}
-	t, err := st.catalog.Compile(old.Definition)
+	queries, err := st.catalog.PlanFor(old.Definition, true)
 	if err != nil {
 		return false, false, err
 	}
-	last, operators := *old.Until+reach.LongestGrace(t.Plan), slices.ContainsFunc(t.Plan, (*sql.Query).HasOperator)
-	dedups := slices.ContainsFunc(t.Plan, func(q *sql.Query) bool { return q.Within() > 0 })
-	floor := windows.TickOf(st.Group.Clocks().Stamp) - old.Definition.Late - reach.ClockSlack
-	everywhere, anywhere := true, false
-	var silent []streams.CommittedCore
-	for _, core := range cores {
-		waits := false
-		for _, at := range core.Entries(name) {
-			mine, w := slices.Contains(old.IDs, at.ID), windows.Tick(at.Watermark)
-			// On the shuffle topic, the watermark of an actor can be ahead of all sources.
-			anywhere = anywhere || (mine && w >= *old.Until && !st.catalog.IsShuffle(core.Topic))
-			switch {
-			case w > last:
-			case at.OpenWindows > 0 && (mine || floor <= last || !core.LogTime), mine && (operators || dedups && st.catalog.IsShuffle(core.Topic)) && max(at.Rewind, at.KeysUntil) < core.Offset:
-				return false, false, nil
-			case mine:
-				waits = true
-			}
-		}
-		if waits {
-			silent = append(silent, core)
-			// A core of the shuffle topic gets nothing more once its senders have finished.
-			everywhere = everywhere && (core.LogTime && floor > last || st.catalog.IsShuffle(core.Topic) && len(silent) > 1)
-		}
-	}
-	waited := windows.TickOf(st.Group.Now()) - max(windows.TickOf(course.Switched), *old.Until)
-	if !everywhere && (!anywhere || waited < windows.Ticks(silentFor)) {
+	ending := st.endingOf(name, old, queries)
+
+	if slices.ContainsFunc(cores, ending.isBusy) {
 		return false, false, nil
 	}
-	for _, core := range silent {
-		stable, err := st.Log.Stable(ctx, core.Topic)
-		if err != nil {
-			return false, false, err
-		}
-		if unread, err := st.hasUnread(ctx, &core, stable[core.Partition]); unread || err != nil {
-			return false, false, err
-		}
+	silent := ending.silentCores(cores)
+	everywhere = ending.getNothingMore(silent)
+
+	// A silent partition must not keep the run for ever, once another partition has reached the switch time.
+	waited := windows.TickOf(st.Group.Now()) - max(windows.TickOf(course.Switched), *old.Until)
+	givesUp := waited >= windows.Ticks(silentFor) && slices.ContainsFunc(cores, ending.hasReachedSwitch)
+	if !everywhere && !givesUp {
+		return false, false, nil
+	}
+
+	// A core with unread records only seems silent.
+	if unread, err := st.anyHasUnread(ctx, silent); err != nil || unread {
+		return false, false, err
 	}
 	return true, everywhere, nil
 }
 
-// hasUnread reports whether there are records between a checkpoint and an offset. A core does not
-// commit that it has passed offsets without records.
-func (st *Steerer) hasUnread(ctx context.Context, core *streams.CommittedCore, end int64) (bool, error) {
-	r, err := st.Log.FirstMatch(ctx, core.Topic, core.Partition, core.Offset, end, func(*eventlog.Record) bool { return true })
-	return r != nil, err
+// anyHasUnread reports whether there are committed records after the checkpoint of any of the cores.
+func (st *Steerer) anyHasUnread(ctx context.Context, cores []streams.CommittedCore) (bool, error) {
+	for _, core := range cores {
+		stable, err := st.Log.Stable(ctx, core.Topic)
+		if err != nil {
+			return false, err
+		}
+		if unread, err := st.hasUnread(ctx, &core, stable[core.Partition]); err != nil || unread {
+			return unread, err
+		}
+	}
+	return false, nil
 }
 
-// endRegrouping makes step 4 for a course whose only run has caught up, and reports whether the course
-// has changed. number is that of the next run.
-func endRegrouping(course *settings.Course, d *pipelines.Definition, queries []*sql.Query, cores []streams.CommittedCore, now time.Time, number uint64) bool {
-	if !course.Current.Regroups || now.Sub(course.Switched) < growth.KeysMoveFor {
-		return false
+// endingRun judges by checkpoints how far the oldest run of a pipeline is from its end.
+type endingRun struct {
+	catalog *catalog.Catalog
+	name    string // of the pipeline
+	run     *settings.Run
+
+	last         windows.Tick // beyond this watermark, the run neither writes nor revises a row
+	overdue      bool         // a record that arrives from the present on is too late for the run's rows
+	hasOperators bool
+	deduplicates bool
+}
+
+func (st *Steerer) endingOf(name string, run *settings.Run, queries []*sql.Query) *endingRun {
+	last := *run.Until + reach.LongestGrace(queries)
+	oldestInTime := windows.TickOf(st.Group.Clocks().Stamp) - run.Definition.Late - reach.ClockSlack
+
+	return &endingRun{
+		catalog:      st.catalog,
+		name:         name,
+		run:          run,
+		last:         last,
+		overdue:      oldestInTime > last,
+		hasOperators: slices.ContainsFunc(queries, (*sql.Query).HasOperator),
+		deduplicates: slices.ContainsFunc(queries, func(q *sql.Query) bool { return q.Within() > 0 }),
 	}
-	reached, arrived := windows.MinTick, windows.MinTick
+}
+
+// owns reports whether a checkpoint entry belongs to the ending run, and not to a later run.
+func (e *endingRun) owns(at *recovery.PipelineClock) bool { return slices.Contains(e.run.IDs, at.ID) }
+
+// closedByClock reports whether all further records of a core are too late for the run. The node's clock shows
+// that only where the log sets the timestamps.
+func (e *endingRun) closedByClock(core streams.CommittedCore) bool { return core.LogTime && e.overdue }
+
+// isBusy reports whether a core has state that may still give a row up to the switch time.
+func (e *endingRun) isBusy(core streams.CommittedCore) bool {
+	keepsRecords := e.hasOperators || (e.deduplicates && e.catalog.IsShuffle(core.Topic))
+
+	return slices.ContainsFunc(core.Entries(e.name), func(at *recovery.PipelineClock) bool {
+		switch {
+		case windows.Tick(at.Watermark) > e.last:
+			// The query has passed all rows of the run.
+			return false
+
+		case !e.owns(at):
+			// A later run may have to take on the earlier rows, and would then write these windows too.
+			return at.OpenWindows > 0 && !e.closedByClock(core)
+
+		case at.OpenWindows > 0:
+			// The run has yet to write these windows.
+			return true
+		}
+
+		// State other than windows shows as a rewind point in the past.
+		return keepsRecords && max(at.Rewind, at.KeysUntil) < core.Offset
+	})
+}
+
+// silentCores returns the cores on which the run has not passed its last row. None of the cores may be busy.
+func (e *endingRun) silentCores(cores []streams.CommittedCore) (silent []streams.CommittedCore) {
+	waits := func(at *recovery.PipelineClock) bool { return e.owns(at) && windows.Tick(at.Watermark) <= e.last }
 	for _, core := range cores {
-		for _, at := range core.Entries(d.Name) {
-			reached = max(reached, windows.Tick(at.Watermark), windows.Tick(at.MaxTs))
-			arrived = max(arrived, windows.Tick(at.Arrival))
+		if slices.ContainsFunc(core.Entries(e.name), waits) {
+			silent = append(silent, core)
 		}
 	}
-	switch {
-	case course.KeysMoved == nil:
-		if slices.ContainsFunc(sql.Leaves(queries), func(q *sql.Query) bool { return len(q.Over) > 0 }) {
-			reached = max(reached, arrived) // checkpoints lack the times of keys
+	return silent
+}
+
+// getNothingMore reports whether none of the silent cores can get another record for the run's rows.
+func (e *endingRun) getNothingMore(silent []streams.CommittedCore) bool {
+	for i, core := range silent {
+		// A core of the shuffle topic gets nothing more once its senders have finished. It counts as waiting
+		// for such a sender only if a silent core precedes it in the list.
+		followsSender := e.catalog.IsShuffle(core.Topic) && i > 0
+		if !e.closedByClock(core) && !followsSender {
+			return false
 		}
-		course.KeysMoved = &reached
-	case reach.OldestNeeded(queries, reached) > *course.KeysMoved:
-		course.Hold(*d, number)
-		course.Current.Regroups, course.Current.RegroupsOver, course.KeysMoved = false, false, nil
-	default:
-		return false
 	}
 	return true
+}
+
+// hasReachedSwitch reports whether a core reads a source, and the run's watermark there has reached the switch time.
+func (e *endingRun) hasReachedSwitch(core streams.CommittedCore) bool {
+	if e.catalog.IsShuffle(core.Topic) {
+		return false // there, the watermark of an actor can be ahead of all sources
+	}
+
+	return slices.ContainsFunc(core.Entries(e.name), func(at *recovery.PipelineClock) bool {
+		return e.owns(at) && windows.Tick(at.Watermark) >= *e.run.Until
+	})
 }

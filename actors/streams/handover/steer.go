@@ -29,8 +29,8 @@ const (
 	// decideEvery and settleEvery are how often a node looks at the checkpoints for steps 2 and 4.
 	decideEvery = 20 * time.Millisecond
 	settleEvery = 500 * time.Millisecond
-	// maxHeeds bounds the IDs of earlier runs that a run remembers.
-	maxHeeds = 64
+	// retryAfter is the delay after a step has failed.
+	retryAfter = 3 * time.Second
 )
 
 // Steer moves the courses of pipelines on until ctx ends.
@@ -41,6 +41,7 @@ func (st *Steerer) Steer(ctx context.Context) error {
 		if wait := st.steer(ctx); wait > 0 {
 			again = time.After(wait)
 		}
+
 		select {
 		case <-ctx.Done():
 			return nil
@@ -53,33 +54,47 @@ func (st *Steerer) Steer(ctx context.Context) error {
 // steer makes the steps that are possible, in one transaction. It returns when to look again, or 0
 // if nothing is under way.
 func (st *Steerer) steer(ctx context.Context) (wait time.Duration) {
-	courses, version, _ := st.Settings.Courses() // Reconcile reports the error
+	courses, version, _ := st.Settings.Courses() // Runner.Reconcile reports the error
+
 	var steps []courseStep
 	for _, name := range slices.Sorted(maps.Keys(courses)) {
 		c := courses[name]
 		switch {
 		case c.Deciding != 0:
 			wait = decideEvery
-		case len(c.Previous) == 0 && (c.Current.Starts == nil || c.Current.Begun) && !c.Current.Regroups:
+		case isSettled(c):
 			continue
 		case wait == 0:
 			wait = settleEvery
 		}
+
 		if !st.runner.HasReconciled(version) {
 			continue
 		}
 		step, err := st.nextStep(ctx, name)
 		if err != nil && ctx.Err() == nil {
 			st.Group.Logger.Warn("cannot switch a pipeline to its changed query yet; the node tries again in a few seconds", "pipeline", name, "err", err)
-			return 3 * time.Second
+			return retryAfter
 		}
 		if step != nil {
 			steps = append(steps, *step)
 		}
 	}
-	if len(steps) == 0 {
-		return wait
+
+	if len(steps) > 0 {
+		st.store(ctx, steps)
 	}
+	return wait
+}
+
+// isSettled reports whether a course has a single run, which has caught up and does not regroup.
+func isSettled(c *settings.Course) bool {
+	caughtUp := c.Current.Starts == nil || c.Current.Begun
+	return len(c.Previous) == 0 && caughtUp && !c.Current.Regroups
+}
+
+// store commits steps in one transaction. It drops a step that another node or an apply has overtaken.
+func (st *Steerer) store(ctx context.Context, steps []courseStep) {
 	err := st.Settings.Transact(ctx, func(values map[string][]byte) (entries []settings.Entry, _ error) {
 		for _, s := range steps {
 			if bytes.Equal(values[s.next.Key], s.course) && bytes.Equal(values[settings.Pipeline+s.name], s.definition) {
@@ -91,7 +106,6 @@ func (st *Steerer) steer(ctx context.Context) (wait time.Duration) {
 	if err != nil && ctx.Err() == nil {
 		st.Group.Logger.Warn("cannot store the progress of changed pipelines; the switch to their new queries is delayed, and the node will try again", "err", err)
 	}
-	return wait
 }
 
 // courseStep is the next course of a pipeline, with the settings that it follows from.
@@ -103,7 +117,12 @@ type courseStep struct {
 
 // nextStep returns nil if the course of a pipeline cannot move on yet.
 func (st *Steerer) nextStep(ctx context.Context, name string) (*courseStep, error) {
-	s := &courseStep{name: name, definition: st.Settings.Get(settings.Pipeline + name), course: st.Settings.Get(settings.PipelineCourse + name)}
+	s := &courseStep{
+		name:       name,
+		definition: st.Settings.Get(settings.Pipeline + name),
+		course:     st.Settings.Get(settings.PipelineCourse + name),
+	}
+
 	var d pipelines.Definition
 	course, err := settings.ParseCourse(name, s.course)
 	if err != nil || st.runner.IsWaiting(name) || st.Settings.ParsePipeline(s.definition, &d) != nil {
@@ -112,6 +131,7 @@ func (st *Steerer) nextStep(ctx context.Context, name string) (*courseStep, erro
 	if !st.runner.HasReconciled(st.Settings.Written(settings.PipelineCourse + name)) {
 		return nil, nil // this node may not know all partitions of the sources yet
 	}
+
 	var moved bool
 	if course.Deciding != 0 {
 		moved, err = st.decide(ctx, &course, &d)
@@ -121,10 +141,12 @@ func (st *Steerer) nextStep(ctx context.Context, name string) (*courseStep, erro
 	if err != nil || !moved {
 		return nil, err
 	}
+
 	s.next, err = course.Entry(name)
 	return s, err
 }
 
+// coresOfRun returns the newest checkpoints of the cores that have a run of a pipeline.
 func (st *Steerer) coresOfRun(ctx context.Context, name string, run *settings.Run) ([]streams.CommittedCore, error) {
 	return st.runner.CommittedCores(ctx, func(d *pipelines.Definition) bool { return d.Name == name && d.Run == run.Number })
 }

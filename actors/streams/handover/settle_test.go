@@ -17,6 +17,7 @@ func TestRegroupingEndsWhenNoWindowHasMovedKeys(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	grown := time.Date(2026, 1, 1, 0, 55, 0, 0, time.UTC)
 	course := settings.Course{Current: settings.Run{Number: 1, Regroups: true}, Switched: grown}
 	now := grown
@@ -25,6 +26,7 @@ func TestRegroupingEndsWhenNoWindowHasMovedKeys(t *testing.T) {
 		cp := &recovery.Checkpoint{Pipelines: []recovery.PipelineClock{{ID: "p@1", Watermark: int64(windows.TickOf(now))}}}
 		endRegrouping(&course, &d, queries, []streams.CommittedCore{{Checkpoint: cp}}, now, 2)
 	}
+
 	// Keys may move until 01:05, so the window up to 02:00 is the last that needs the shuffle.
 	if now.Sub(grown) != 65*time.Minute || course.Current.Regroups || !course.Runs(d)[0].Regroup {
 		t.Errorf("at %s, the course is %+v", now, course)
