@@ -18,13 +18,14 @@ import (
 // unmerged instead: each partition uses the plan for one partition, and the status says so until an edit.
 // The width in the pipeline's course tells such a pipeline from a pipeline that has never run.
 
-// keepUnmerged lets the pipelines run that prepare has refused only because their source has grown.
+// keepUnmerged lets the pipelines run that [catalog.Catalog.Prepare] has refused only because their source has grown.
 func (rn *Runner) keepUnmerged(ctx context.Context, runs settings.Runs, list []catalog.Prepared) {
 	for i := range list {
 		p := &list[i]
 		if p.Unmergeable == nil || !errors.Is(p.Err, p.Unmergeable) {
 			continue
 		}
+
 		var err error
 		for _, topic := range p.SourceTopics() {
 			err = errors.Join(err, rn.noticeGrowth(ctx, topic, runs.Version))
@@ -33,6 +34,7 @@ func (rn *Runner) keepUnmerged(ctx context.Context, runs settings.Runs, list []c
 			p.Err = err // after any other error, Reconcile keeps a running pipeline
 			continue
 		}
+
 		*p = rn.catalog.Prepare(ctx, runs.Definitions[i:i+1], false)[0]
 	}
 }
@@ -44,15 +46,16 @@ func (rn *Runner) noticeGrowth(ctx context.Context, topic string, version uint64
 		return err
 	}
 	rn.widen(map[string]int32{topic: info.Partitions})
-	s, plan := &source{topic: topic, partitions: info.Partitions}, &sourcePlan{version: version}
-	s.plan.Store(plan)
-	if s.shift, err = rn.findShift(ctx, s); err != nil {
+
+	// The hosts of this source never start. They only find the checkpoints.
+	s := &source{topic: topic, partitions: info.Partitions}
+	if err := rn.setUpSource(ctx, s, &sourcePlan{version: version}); err != nil {
 		return err
 	}
-	rn.fitHosts(s, plan)
 	if _, err := rn.followGrowth(ctx, s, info); err != nil {
 		return err
 	}
+
 	rn.noticed[topic] = catalog.WidthOf(info)
 	return nil
 }

@@ -134,6 +134,7 @@ func (rn *Runner) ensureSource(ctx context.Context, topic string, p *sourcePlan,
 	if rn.catalog.IsShuffle(topic) {
 		rn.dividePlan(p)
 	}
+
 	if s != nil {
 		rn.retrySinks(s, p.pipelines, there)
 		added, removed := rn.fitHosts(s, p)
@@ -152,6 +153,7 @@ func (rn *Runner) ensureSource(ctx context.Context, topic string, p *sourcePlan,
 		}
 		return nil
 	}
+
 	info, err := rn.Log.Topic(ctx, topic)
 	if err != nil {
 		return err
@@ -162,11 +164,10 @@ func (rn *Runner) ensureSource(ctx context.Context, topic string, p *sourcePlan,
 		// If the log does not tell, each core learns it from its first record.
 		s.logTime, _ = rn.Log.StampsRecords(ctx, topic)
 	}
-	s.plan.Store(p)
-	if s.shift, err = rn.findShift(ctx, s); err != nil {
+	if err := rn.setUpSource(ctx, s, p); err != nil {
 		return err
 	}
-	added, _ := rn.fitHosts(s, p)
+
 	ready, err := rn.followGrowth(ctx, s, info)
 	if errors.Is(err, errCheckpointHidden) { // no setup error, because an edit would then drop the pipelines' state
 		rn.Group.Logger.Warn("the pipelines of a topic that has gained partitions cannot start yet; the node tries again in a few seconds", "topic", topic, "err", err)
@@ -175,7 +176,21 @@ func (rn *Runner) ensureSource(ctx context.Context, topic string, p *sourcePlan,
 	if !ready {
 		return err
 	}
-	return rn.begin(s, added)
+	return rn.begin(s, s.hosts())
+}
+
+// setUpSource gives a new source its plan, its shift and its hosts. It does not start the hosts.
+func (rn *Runner) setUpSource(ctx context.Context, s *source, p *sourcePlan) error {
+	s.plan.Store(p)
+
+	shift, err := rn.findShift(ctx, s)
+	if err != nil {
+		return err
+	}
+	s.shift = shift
+
+	rn.fitHosts(s, p)
+	return nil
 }
 
 // begin starts cores of a source, unless the node stops.
