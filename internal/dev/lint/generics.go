@@ -47,7 +47,7 @@ const maxThinStatements = 25
 var ownShownBy = []string{"cluster", "sql/analytic", "sql/join", "sql/pattern", "windows/keyed"}
 
 // hotHolders hold one of our generic types directly, because an interface would cost time for each message.
-var hotHolders = []string{"devices.activitySlot"}
+var hotHolders = []string{"devices.activitySlot", "router.Router", "router.demand", "router.index", "state.State"}
 
 // Generics checks that no exported name leads to a type of a costly library, or to one of our own generic
 // types that has much code.
@@ -83,5 +83,19 @@ func (g *typeGraph) usesLargeGeneric(from, to symbol) bool {
 	case slices.Contains(hotHolders, from.String()):
 		return false
 	}
-	return g.generic[to] && g.statements[to] > maxThinStatements
+	return g.genericStatements(to, map[symbol]bool{}) > maxThinStatements
+}
+
+// genericStatements counts the statements in the methods of a generic type and of its generic parts.
+func (g *typeGraph) genericStatements(s symbol, counted map[symbol]bool) int {
+	if !g.generic[s] || counted[s] {
+		return 0
+	}
+	counted[s] = true
+
+	count := g.statements[s]
+	for _, use := range g.uses[s] {
+		count += g.genericStatements(use.to, counted)
+	}
+	return count
 }

@@ -13,7 +13,7 @@ func TestEachRuleCatchesAPlantedFault(t *testing.T) {
 	const pebble = "package a\nimport \"github.com/cockroachdb/pebble/v2\"\n"
 	generic := func(statements int, user string) map[string]string {
 		return map[string]string{
-			"a/a.go": "package a\ntype Map[V any] int\nfunc New[V any]() Map[V]\nfunc (Map[V]) Get() {" + strings.Repeat("f();", statements) + "}",
+			"a/a.go": "package a\ntype Map[V any] int\ntype Set[V any] struct{ m Map[V] }\nfunc New[V any]() Map[V]\nfunc (Map[V]) Get() {" + strings.Repeat("f();", statements) + "}",
 			"b/b.go": "package b\nimport \"" + Module + "/a\"\n" + user,
 		}
 	}
@@ -66,6 +66,7 @@ func TestEachRuleCatchesAPlantedFault(t *testing.T) {
 		{"costly type behind an interface", Generics, map[string]string{"a/a.go": pebble + "type A struct{ db any }\nfunc db(a A) *pebble.DB { return a.db.(*pebble.DB) }"}, ""},
 		{name: "sync.Map in a field", rule: Generics, files: map[string]string{"a/a.go": "package a\nimport \"sync\"\ntype A struct{ mu sync.Mutex; m sync.Map }"}, want: "a.A.m -> sync.Map"},
 		{name: "large generic type of ours", rule: Generics, files: generic(maxThinStatements+1, "type B struct{ m a.Map[int] }"), want: "b.B.m -> a.Map"},
+		{name: "large generic type within a thin one", rule: Generics, files: generic(maxThinStatements+1, "type B struct{ s a.Set[int] }"), want: "b.B.s -> a.Set"},
 		{name: "large generic type out of reach", rule: Generics, files: generic(maxThinStatements+1, "type b struct{ m a.Map[int] }")},
 		{name: "thin generic type of ours", rule: Generics, files: generic(maxThinStatements, "type B struct{ m a.Map[int] }")},
 
