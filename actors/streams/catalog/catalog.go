@@ -29,11 +29,11 @@ type Env struct {
 	Schemas  *schemastore.Registries
 	// SchemasReady returns an error while a node of the hub cannot read Avro or use a schema registry.
 	SchemasReady func(what string) error
-	// Enrichments returns those of the built-in endpoint in the node's routing.
+	// Enrichments returns the message enrichments of the built-in endpoint in the node's routing.
 	Enrichments func() []twinhistory.Enrichment
 	// CurrentTwin reads the twin of a device or module.
 	CurrentTwin func(context.Context, device.Ref) (device.Document, error)
-	// ListeningSince is that of pipelines.ActorOptions.
+	// ListeningSince is passed to the actors of pipelines: see pipelines.ActorOptions.
 	ListeningSince func(windows.Tick) windows.Tick
 
 	// New sets the following fields.

@@ -3,7 +3,6 @@ package catalog
 import (
 	"cmp"
 	"slices"
-	"sync"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -18,7 +17,8 @@ type Compiled struct {
 	Shuffle     eventlog.TopicSpec // for the queries that need one
 	births      eventlog.TopicSpec // has a name only if the format is sparkplug
 	repairs     string             // "" without the setting repair
-	States      []string           // of the actors
+	States      []string           // the topics with the state of the actors
+
 	// Refused says why a hub can't run the queries although they compile: see refuseTopics.
 	Refused  error
 	Warnings []pipeline.Warning // about the definition
@@ -34,12 +34,16 @@ type QueryTopics struct {
 	United       bool // two stages in any case: a union or a join has several sources
 }
 
-// Writes reports whether rows or partials of the pipeline go to a topic.
+// Writes reports whether the pipeline writes to a topic: rows, partials, births, marks or the state of actors.
 func (t *Compiled) Writes(topic string) bool {
 	if topic == t.births.Name || topic == t.repairs || slices.Contains(t.States, topic) {
-		return topic != ""
+		return topic != "" // a topic that the pipeline does not need has no name
 	}
-	return slices.ContainsFunc(t.Topics, func(q QueryTopics) bool { return q.Into == topic || q.TwoStages && topic == t.Shuffle.Name })
+
+	return slices.ContainsFunc(t.Topics, func(q QueryTopics) bool {
+		writesPartials := q.TwoStages && topic == t.Shuffle.Name
+		return q.Into == topic || writesPartials
+	})
 }
 
 // SourceTopics returns the topics that the queries read, each once.
@@ -60,32 +64,38 @@ func (t *Compiled) NewerRules() []string {
 	return t.Plan[0].NewerRules
 }
 
-// compiledCache caches the topics of pipelines, which are known only after their queries
-// are compiled: each change of one pipeline needs those of all.
-type compiledCache struct {
-	mu           sync.Mutex // guards byDefinition
-	byDefinition map[pipelines.Definition]Compiled
-}
-
 // Compile returns the plans and topics of a pipeline, or why its definition is wrong.
 func (cat *Catalog) Compile(d *pipelines.Definition) (Compiled, error) {
 	if d.References != "" || d.Run != 0 {
-		stored := compiledAs(*d)
-		d = &stored
+		key := compiledAs(*d)
+		d = &key
 	}
-	c := &cat.compiled
-	c.mu.Lock()
-	t, ok := c.byDefinition[*d]
-	c.mu.Unlock()
-	if ok {
+	if t, ok := cat.compiled.get(d); ok {
 		return t, nil
 	}
-	queries, err := pipelines.Compile(d, true)
+
+	t, err := cat.compileUncached(d)
 	if err != nil {
 		return Compiled{}, err
 	}
-	several, err := pipelines.Compile(d, false)
-	t = Compiled{Unmergeable: err, Shuffle: cat.ShuffleOf(d), Plan: queries, MergingPlan: several}
+
+	cat.compiled.put(d, &t)
+	return t, nil
+}
+
+func (cat *Catalog) compileUncached(d *pipelines.Definition) (Compiled, error) {
+	plan, err := pipelines.Compile(d, true)
+	if err != nil {
+		return Compiled{}, err
+	}
+
+	t := Compiled{Plan: plan, Shuffle: cat.ShuffleOf(d)}
+	t.MergingPlan, t.Unmergeable = pipelines.Compile(d, false)
+	t.Refused = cmp.Or(cat.refuseTopics(d, plan), cat.RefuseRegistry(d, plan), cat.refuseReferenceTopics(d))
+	t.Warnings = pipelines.Warnings(d, plan)
+	t.Topics = cat.queryTopics(&t)
+
+	// The pipeline also writes to topics that its queries do not name.
 	if d.Format == pipeline.Sparkplug {
 		t.births = cat.BirthsTopic()
 	}
@@ -95,30 +105,22 @@ func (cat *Catalog) Compile(d *pipelines.Definition) (Compiled, error) {
 	for _, id := range d.Actors.Map() {
 		t.States = append(t.States, eventlog.ActorStatePrefix(cat.Hub)+id)
 	}
-	t.Refused, t.Warnings = cmp.Or(cat.refuseTopics(d, queries), cat.RefuseRegistry(d, queries), cat.refuseReferenceTopics(d)), pipelines.Warnings(d, queries)
-	for i, q := range queries {
-		for _, leaf := range q.Leaves() {
-			of := QueryTopics{Source: leaf.Source, Into: q.Into, TwoStages: err == nil && several[i].Shuffles(), United: q.Shuffles()}
-			if leaf.FromDevices {
-				of.Source = cat.Topics.DeviceLog
-			}
-			t.Topics = append(t.Topics, of)
-		}
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.byDefinition == nil {
-		c.byDefinition = map[pipelines.Definition]Compiled{}
-	}
-	c.byDefinition[*d] = t
 	return t, nil
 }
 
-// compiledAs returns the key of a definition in the cache, which must not hold on to rows. The runs of
-// a pipeline share their queries.
-func compiledAs(d pipelines.Definition) pipelines.Definition {
-	d.Run = 0
-	return WithoutRows(d)
+// queryTopics returns an entry for each source of each query in the plans of t.
+func (cat *Catalog) queryTopics(t *Compiled) (list []QueryTopics) {
+	for i, q := range t.Plan {
+		for _, leaf := range q.Leaves() {
+			list = append(list, QueryTopics{
+				Source:    cat.SourceTopic(leaf),
+				Into:      q.Into,
+				TwoStages: t.Unmergeable == nil && t.MergingPlan[i].Shuffles(),
+				United:    q.Shuffles(),
+			})
+		}
+	}
+	return list
 }
 
 // Plan returns [Compiled.Plan], or nil if the definition does not compile.
@@ -129,37 +131,11 @@ func (cat *Catalog) Plan(d *pipelines.Definition) []*sql.Query {
 
 // PlanFor returns the queries of a pipeline, which all of its cores share: a thousand pipelines
 // take most of their memory for these. A definition without a plan for several partitions gets its plan
-// for one: see growth_unmerged.go.
+// for one: see actors/streams/growth_unmerged.go.
 func (cat *Catalog) PlanFor(d *pipelines.Definition, singlePartition bool) ([]*sql.Query, error) {
 	t, err := cat.Compile(d)
 	if singlePartition || err != nil || t.Unmergeable != nil {
 		return t.Plan, err
 	}
 	return t.MergingPlan, nil
-}
-
-// Forget removes a definition from the cache of plans.
-func (cat *Catalog) Forget(d pipelines.Definition) {
-	c := &cat.compiled
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	delete(c.byDefinition, WithoutRows(d))
-}
-
-// Retain removes all but the given definitions from the cache of plans.
-func (cat *Catalog) Retain(defs []pipelines.Definition) {
-	c := &cat.compiled
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if len(c.byDefinition) <= 2*len(defs) {
-		return // a few old definitions do no harm
-	}
-	kept := make(map[pipelines.Definition]Compiled, len(defs))
-	for _, d := range defs {
-		d = compiledAs(d)
-		if t, ok := c.byDefinition[d]; ok {
-			kept[d] = t
-		}
-	}
-	c.byDefinition = kept
 }

@@ -28,13 +28,16 @@ func (cat *Catalog) AlarmFlows() (flows []Flow) {
 
 // Flows returns the flows of all pipelines in the settings, including those that do not run yet.
 func (cat *Catalog) Flows() (flows []Flow) {
-	defs, _, _ := cat.Settings.Pipelines() // Reconcile reports the error
+	defs, _, _ := cat.Settings.Pipelines() // streams.Runner.Reconcile reports the error
+
+	// The earlier runs of an edited pipeline still write rows.
 	courses, _, _ := cat.Settings.Courses()
 	for _, course := range courses {
 		for i := range course.Previous {
 			defs = append(defs, *course.Previous[i].Definition)
 		}
 	}
+
 	for i := range defs {
 		t, _ := cat.Compile(&defs[i]) // an invalid definition has no queries
 		for _, q := range t.Topics {

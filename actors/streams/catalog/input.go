@@ -18,6 +18,7 @@ func (cat *Catalog) DeviceLogEnds(ctx context.Context) ([]int64, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot find the end offset of the device log topic: %w", err)
 	}
+
 	ends := make([]int64, len(ranges))
 	for p := range ends {
 		ends[p] = ranges[int32(p)].High
@@ -27,34 +28,41 @@ func (cat *Catalog) DeviceLogEnds(ctx context.Context) ([]int64, error) {
 
 // OffsetsFor returns from where each partition of a topic holds all records that can get a time after
 // needed. The log is indexed by arrival, and a record may be early.
-func (cat *Catalog) OffsetsFor(ctx context.Context, d *pipelines.Definition, queries []*sql.Query, topic string, needed windows.Tick, there map[int32]eventlog.Range) ([]int64, error) {
-	offsets := make([]int64, len(there))
+func (cat *Catalog) OffsetsFor(ctx context.Context, d *pipelines.Definition, queries []*sql.Query, topic string, needed windows.Tick, ranges map[int32]eventlog.Range) ([]int64, error) {
+	offsets := make([]int64, len(ranges))
 	for p := range offsets {
-		offsets[p] = there[int32(p)].Start
+		offsets[p] = ranges[int32(p)].Start
 	}
-	if slices.ContainsFunc(sql.Leaves(queries), func(q *sql.Query) bool { return q.Timestamp != nil }) {
+
+	hasEventTime := slices.ContainsFunc(sql.Leaves(queries), func(q *sql.Query) bool { return q.Timestamp != nil })
+	if hasEventTime {
 		needed -= min(d.Early, windows.MaxSpan)
 	}
-	if needed <= 0 || d.Arrival == "read" { // there the log's timestamps say nothing
+
+	// If a record arrives when it is read, the log's timestamps say nothing about its time.
+	if needed <= 0 || d.Arrival == "read" {
 		return offsets, nil
 	}
+
 	since, err := cat.Log.OffsetsSince(ctx, topic, needed.Time())
 	for p := range offsets {
 		// The end of a partition may be after a transaction that is still open.
-		offsets[p] = max(offsets[p], min(since[int32(p)], there[int32(p)].Stable))
+		offsets[p] = max(offsets[p], min(since[int32(p)], ranges[int32(p)].Stable))
 	}
 	return offsets, err
 }
 
 // RetainedSince returns the time from which a topic holds all records, as far as retention has reached
 // the offsets from which it is to be read. It returns MinTick if retention has reached none.
-func (cat *Catalog) RetainedSince(ctx context.Context, topic string, offsets []int64, there map[int32]eventlog.Range) (windows.Tick, error) {
+func (cat *Catalog) RetainedSince(ctx context.Context, topic string, offsets []int64, ranges map[int32]eventlog.Range) (windows.Tick, error) {
 	since := windows.MinTick
 	for p, offset := range offsets {
-		r := there[int32(p)]
-		if r.Start == 0 || offset > r.Start {
+		r := ranges[int32(p)]
+		reachedByRetention := r.Start != 0 && offset <= r.Start
+		if !reachedByRetention {
 			continue
 		}
+
 		oldest, err := cat.OldestArrival(ctx, topic, int32(p), r)
 		if err != nil {
 			return since, err

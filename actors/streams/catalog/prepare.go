@@ -1,7 +1,6 @@
 package catalog
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,39 +13,53 @@ import (
 	"github.com/gemello/gemello/windows"
 )
 
+// ErrNoSource is wrapped by the error of a pipeline that waits for a source topic to be created.
 var ErrNoSource = errors.New("no source topic")
 
-// Prepared has the topics of a pipeline; err is why it can't run.
+// Prepared is a compiled pipeline with what the log has said about its topics.
 type Prepared struct {
 	Compiled
-	Sources []string // topics whose cores run it
-	Widths  []int32  // how many partitions each of these has, 0: as many as when it was made
-	Results []string // topics that are there for its rows and partials
-	lacks   string   // the missing source, if err is errNoSource
-	Err     error
+	Sources []string // the topics whose cores run the pipeline
+	Widths  []int32  // the number of partitions of each source, or 0 for as many as it was created with
+	Results []string // the existing topics for its rows, partials and marks
+	lacks   string   // the missing source, if Err wraps ErrNoSource
+	Err     error    // why the pipeline cannot run, or nil
 }
 
-// Prepare finds the topics of pipelines and creates those for results that are missing,
-// in one request each. A pipeline may read what another one writes. Unless the pipelines are
-// about to be applied, results that were deleted are left so.
+// Prepare finds the topics of pipelines and creates the missing result topics. It returns an entry
+// for each definition. A result topic that was deleted is created again only with apply, which says
+// that the pipelines are about to be applied.
+//
+// A pipeline may read what another pipeline writes, so Prepare works in rounds. Each round makes one
+// request to find topics and one to create topics, for the pipelines that still lack a source.
 func (cat *Catalog) Prepare(ctx context.Context, defs []pipelines.Definition, apply bool) []Prepared {
 	list := make([]Prepared, len(defs))
 	open := make([]int, len(defs))
 	for i := range open {
 		open[i] = i
 	}
+
 	for {
 		missing := cat.FindTopics(ctx, defs, list, open, apply)
 		cat.retainForRepairs(ctx, defs, list, missing)
 		cat.createResults(ctx, list, missing)
-		left := slices.DeleteFunc(slices.Clone(open), func(i int) bool { return !errors.Is(list[i].Err, ErrNoSource) })
-		if len(left) == 0 || len(left) == len(open) {
-			cat.createResults(ctx, list, cat.circleTopics(defs, list, left, apply))
-			cat.prepareRepairs(ctx, defs, list)
-			return list
+
+		before := len(open)
+		open = slices.DeleteFunc(open, func(i int) bool { return !errors.Is(list[i].Err, ErrNoSource) })
+		if stuck := len(open) == before; stuck || len(open) == 0 {
+			break
 		}
-		open = left
 	}
+
+	cat.createResults(ctx, list, cat.circleTopics(defs, list, open, apply))
+	cat.prepareRepairs(ctx, defs, list)
+	return list
+}
+
+// mayCreate reports whether a missing result topic may be created. A topic that was deleted after
+// the pipeline was stored, in the version written of the settings, comes back only with an apply.
+func (cat *Catalog) mayCreate(topic string, written uint64, apply bool) bool {
+	return apply || !cat.seen.Deleted(topic, written)
 }
 
 // circleTopics returns the topics for which pipelines wait in a circle. A pipeline gets its result topic
@@ -56,11 +69,13 @@ func (cat *Catalog) circleTopics(defs []pipelines.Definition, list []Prepared, w
 	for _, i := range waiting {
 		written := cat.Settings.Written(settings.Pipeline + defs[i].Name)
 		for _, q := range list[i].Topics {
-			if defs[i].Rules.OrNewest() >= windows.Rules5 && (apply || !cat.seen.Deleted(q.Into, written)) {
+			if defs[i].Rules.OrNewest() >= windows.Rules5 && cat.mayCreate(q.Into, written, apply) {
 				needs[q.Into] = list[i].lacks
 			}
 		}
 	}
+
+	// A topic is in a circle if its needs lead back to it. The limit ends a walk into another circle.
 	for topic, next := range needs {
 		for steps := 0; next != "" && next != topic && steps < len(needs); steps++ {
 			next = needs[next]
@@ -72,133 +87,22 @@ func (cat *Catalog) circleTopics(defs []pipelines.Definition, list []Prepared, w
 	return missing
 }
 
-// FindTopics asks the log for the topics of the open pipelines. It returns the result
-// topics that are missing.
-func (cat *Catalog) FindTopics(ctx context.Context, defs []pipelines.Definition, list []Prepared, open []int, apply bool) []eventlog.TopicSpec {
-	var names []string
-	for _, i := range open {
-		p := &list[i]
-		if p.Err = ctx.Err(); p.Err != nil {
-			continue // nobody waits for the compiler any more
-		}
-		if p.Compiled, p.Err = cat.Compile(&defs[i]); p.Err != nil {
-			continue
-		}
-		if p.Err = p.Refused; p.Err == nil && apply {
-			p.Err = pipelines.CheckFunctions(&defs[i], p.Plan, cat.Functions)
-		}
-		if p.Err == nil && apply {
-			p.Err = cmp.Or(cat.refuseNewOutputs(ctx, &defs[i], p.Plan), cat.checkRepair(&defs[i], p.Plan))
-		}
-		if p.Err == nil && apply {
-			p.Err = cat.checkRights(ctx, p.Topics)
-		}
-		if p.Err != nil {
-			continue
-		}
-		for _, q := range p.Topics {
-			names = append(names, q.Source, q.Into, p.Shuffle.Name)
-		}
-		if p.births.Name != "" {
-			names = append(names, p.births.Name)
-		}
-	}
-	if len(names) == 0 {
-		return nil
-	}
-	version := cat.Settings.Version()
-	topics, err := cat.Log.Topics(ctx, names...)
-	var missing []eventlog.TopicSpec
-	for _, i := range open {
-		p := &list[i]
-		if p.Err != nil {
-			continue
-		}
-		if p.Err = err; err != nil {
-			continue
-		}
-		results := cat.findTopicsOf(&defs[i], p, topics, apply)
-		for _, topic := range p.Results {
-			cat.seen.Saw(topic, version)
-		}
-		written := cat.Settings.Written(settings.Pipeline + defs[i].Name)
-		for _, r := range results {
-			if (apply || !cat.seen.Deleted(r.Name, written)) && !slices.ContainsFunc(missing, func(s eventlog.TopicSpec) bool { return s.Name == r.Name }) {
-				missing = append(missing, r)
-			}
-		}
-	}
-	return missing
-}
-
-// checkRights returns an error if the log would not let the queries read or write their topics.
-func (cat *Catalog) checkRights(ctx context.Context, queries []QueryTopics) error {
-	for _, q := range queries {
-		if err := cmp.Or(cat.Log.CheckRead(ctx, q.Source), cat.Log.CheckWrite(ctx, q.Into)); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// findTopicsOf looks at the topics of one pipeline, and returns those of its results that are
-// missing.
-func (cat *Catalog) findTopicsOf(d *pipelines.Definition, p *Prepared, topics eventlog.Topics, apply bool) (missing []eventlog.TopicSpec) {
-	p.Sources, p.Widths, p.Results = nil, nil, nil
-	add := func(topic string, width int32) {
-		if !slices.Contains(p.Sources, topic) {
-			p.Sources, p.Widths = append(p.Sources, topic), append(p.Widths, width)
-		}
-	}
-	for _, q := range p.Topics {
-		info, err := topics.Info(q.Source)
-		if errors.Is(err, eventlog.ErrNoTopic) {
-			p.lacks = q.Source
-			err = fmt.Errorf("the source topic %q does not exist; the pipeline starts automatically when the topic is created%.0w", q.Source, ErrNoSource)
-		} else if err == nil && info.Partitions != 1 && p.Unmergeable != nil && !cat.runsUnmerged(d, q.Source, info, apply) {
-			err = p.Unmergeable
-		}
-		if p.Err = err; err != nil {
-			return nil
-		}
-		if q.Source == cat.Topics.DeviceLog {
-			add(q.Source, 0)
-		} else {
-			add(q.Source, info.Partitions)
-		}
-		if q.United || q.TwoStages && info.Partitions != 1 {
-			add(p.Shuffle.Name, 0)
-			if _, err := topics.Info(p.Shuffle.Name); errors.Is(err, eventlog.ErrNoTopic) {
-				missing = append(missing, p.Shuffle)
-			} else if err == nil {
-				p.Results = append(p.Results, p.Shuffle.Name)
-			}
-		}
-		if _, err := topics.Info(q.Into); errors.Is(err, eventlog.ErrNoTopic) {
-			missing = append(missing, eventlog.TopicSpec{Name: q.Into, Partitions: info.Partitions})
-		} else if p.Err = err; err != nil {
-			return nil
-		} else {
-			p.Results = append(p.Results, q.Into)
-		}
-	}
-	if _, err := topics.Info(p.births.Name); p.births.Name != "" && errors.Is(err, eventlog.ErrNoTopic) {
-		missing = append(missing, p.births)
-	}
-	return missing
-}
-
-// createResults creates topics. Where the log refuses, it creates one after the other,
-// so that one topic's fault hinders no other pipeline.
+// createResults creates topics. If a topic cannot be created, the pipelines that write to it get an error.
 func (cat *Catalog) createResults(ctx context.Context, list []Prepared, missing []eventlog.TopicSpec) {
 	if len(missing) == 0 || cat.Log.EnsureTopics(ctx, missing...) == nil {
 		return
 	}
-	for _, s := range missing {
-		err := cat.Log.EnsureTopics(ctx, s)
+
+	// Create the topics one by one, so that one topic's fault hinders no other pipeline.
+	for _, spec := range missing {
+		err := cat.Log.EnsureTopics(ctx, spec)
+		if err == nil {
+			continue
+		}
+
 		for i := range list {
-			if err != nil && list[i].Err == nil && list[i].Writes(s.Name) {
-				list[i].Err = CreationError(s.Name, err)
+			if p := &list[i]; p.Err == nil && p.Writes(spec.Name) {
+				p.Err = CreationError(spec.Name, err)
 			}
 		}
 	}

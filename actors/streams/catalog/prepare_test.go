@@ -10,9 +10,17 @@ import (
 )
 
 func TestATopicThatKafkaRefusesIsAnErrorForTheUser(t *testing.T) {
-	for answer, want := range map[*kerr.Error]bool{kerr.InvalidTopicException: true, kerr.TopicAuthorizationFailed: true, kerr.RequestTimedOut: false} {
-		if err := CreationError("hub_twins", answer); !errors.Is(err, answer) || errors.Is(err, device.ErrArgument) != want {
-			t.Errorf("%s: got %v", answer.Message, err)
+	for _, c := range []struct {
+		answer  *kerr.Error
+		forUser bool
+	}{
+		{answer: kerr.InvalidTopicException, forUser: true},
+		{answer: kerr.TopicAuthorizationFailed, forUser: true},
+		{answer: kerr.RequestTimedOut},
+	} {
+		err := CreationError("hub_twins", c.answer)
+		if !errors.Is(err, c.answer) || errors.Is(err, device.ErrArgument) != c.forUser {
+			t.Errorf("%s: got %v", c.answer.Message, err)
 		}
 	}
 }

@@ -25,8 +25,8 @@ func (cat *Catalog) referenceStatus(d *pipelines.Definition, r pipeline.Referenc
 	if cat.StoredVersion(d, r) != nil {
 		s.Versions = cat.Tables.Versions(key)
 	}
-	queries, _ := cat.PlanFor(d, true) // a pipeline that does not compile reads no shapes
-	for _, f := range sql.ShapeFaults(queries, cat.tablesOf(d)) {
+
+	for _, f := range sql.ShapeFaults(cat.Plan(d), cat.tablesOf(d)) {
 		if s.Problem == "" && strings.EqualFold(f.Reference, r.Name) {
 			s.Problem = f.Message(r.Topic == "") // not every user may read the topic
 		}
@@ -49,6 +49,7 @@ func (cat *Catalog) Reference(name, reference string) (ReferenceStatus, error) {
 	if err != nil {
 		return ReferenceStatus{}, err
 	}
+
 	r, found := d.References.Find(reference)
 	if !found {
 		hint := "list it under references and apply the pipeline again"
@@ -84,8 +85,7 @@ func (cat *Catalog) ReferenceWarnings(name string) []pipeline.Warning {
 	if err != nil {
 		return nil
 	}
-	queries, _ := cat.PlanFor(&d, true) // a pipeline that does not compile has no keys
-	return cat.KeyWarnings(&d, queries)
+	return cat.KeyWarnings(&d, cat.Plan(&d))
 }
 
 // KeyWarnings returns warnings about the join keys and shapes that match nothing in a definition's
@@ -106,10 +106,11 @@ func (cat *Catalog) tablesOf(d *pipelines.Definition) func(name string) *sql.Tab
 		if _, loaded := tables[r.Name]; loaded {
 			return tables[r.Name]
 		}
+
 		// Data that cannot be loaded gets no warning here, but an error where it is used.
-		if v := cat.StoredVersion(d, r); r.Loaded {
+		if r.Loaded {
 			tables[r.Name], _ = sql.NewTable(string(r.Rows))
-		} else if v != nil {
+		} else if v := cat.StoredVersion(d, r); v != nil {
 			tables[r.Name], _ = cat.Tables.Table(v)
 		}
 		return tables[r.Name]

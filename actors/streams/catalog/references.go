@@ -20,10 +20,15 @@ func WithoutRows(d pipelines.Definition) pipelines.Definition {
 // StoredVersion returns the newest version of a reference, or nil if the hub has no data from the
 // file or topic that the reference names.
 func (cat *Catalog) StoredVersion(d *pipelines.Definition, r pipeline.Reference) *references.Version {
-	if v := cat.Tables.Newest(pipeline.ReferenceKey(d.Name, r.Name)); v != nil && v.Topic == r.Topic && v.Registry == d.RegistryOf(r) {
-		return v
+	v := cat.Tables.Newest(pipeline.ReferenceKey(d.Name, r.Name))
+	if v == nil {
+		return nil
 	}
-	return nil
+
+	if sameOrigin := v.Topic == r.Topic && v.Registry == d.RegistryOf(r); !sameOrigin {
+		return nil
+	}
+	return v
 }
 
 // CheckReferences refuses a reference that has neither rows nor a topic, unless its data is stored.
@@ -42,6 +47,7 @@ func (cat *Catalog) refuseReferenceTopics(d *pipelines.Definition) error {
 		if r.Topic == "" {
 			continue
 		}
+
 		cause, _ := cat.Unreadable(r.Topic, false)
 		if r.Topic == cat.Topics.DeviceLog {
 			cause = "is the device log, which is a stream"
@@ -53,10 +59,13 @@ func (cat *Catalog) refuseReferenceTopics(d *pipelines.Definition) error {
 	return nil
 }
 
+// ReadReferenceTopic returns the current rows of a reference that names a topic. The error wraps
+// pipelines.ErrDefinition if the topic is forbidden, missing or too large, or needs a schema that is unavailable.
 func (cat *Catalog) ReadReferenceTopic(ctx context.Context, d *pipelines.Definition, r pipeline.Reference) (pipeline.Rows, error) {
 	if err := cat.refuseReferenceTopics(d); err != nil {
 		return "", err
 	}
+
 	rows, err := cat.Tables.ReadTopic(ctx, r.Topic, d.RegistryOf(r), d.Rules)
 	switch {
 	case errors.Is(err, pipeline.ErrReferenceSize), errors.Is(err, eventlog.ErrNoTopic), errors.Is(err, references.ErrSchema):

@@ -25,27 +25,37 @@ type Repairable struct {
 func (cat *Catalog) Repairables() (list []Repairable, err error) {
 	defs, _, err := cat.Settings.Pipelines()
 	for i := range defs {
-		t, invalid := cat.Compile(&defs[i])
-		if invalid != nil {
-			continue
+		if r, ok := cat.repairable(&defs[i]); ok {
+			list = append(list, r)
 		}
-		plan, unfit := sql.RepairPlanOf(t.Plan)
-		if unfit != nil {
-			continue
-		}
-		r := Repairable{Definition: defs[i], Plan: plan, ReadsTwins: TwinUseOf(t.Plan).Columns}
-		r.OwnTime = slices.ContainsFunc(sql.Leaves(t.Plan), func(leaf *sql.Query) bool {
-			return leaf.FromDevices && leaf.Timestamp != nil && !leaf.TimedByMeasurement()
-		})
-		for _, q := range t.Topics {
-			if q.Source == cat.Topics.DeviceLog {
-				q.Source = sql.DevicesSource
-			}
-			r.Sources, r.Results = append(r.Sources, q.Source), append(r.Results, q.Into)
-		}
-		list = append(list, r)
 	}
 	return list, err
+}
+
+// repairable describes one pipeline. It reports false if the pipeline is invalid or cannot be repaired.
+func (cat *Catalog) repairable(d *pipelines.Definition) (Repairable, bool) {
+	t, err := cat.Compile(d)
+	if err != nil {
+		return Repairable{}, false
+	}
+	plan, unfit := sql.RepairPlanOf(t.Plan)
+	if unfit != nil {
+		return Repairable{}, false
+	}
+
+	r := Repairable{Definition: *d, Plan: plan, ReadsTwins: TwinUseOf(t.Plan).Columns}
+	r.OwnTime = slices.ContainsFunc(sql.Leaves(t.Plan), func(leaf *sql.Query) bool {
+		return leaf.FromDevices && leaf.Timestamp != nil && !leaf.TimedByMeasurement()
+	})
+
+	for _, q := range t.Topics {
+		if q.Source == cat.Topics.DeviceLog {
+			q.Source = sql.DevicesSource
+		}
+		r.Sources = append(r.Sources, q.Source)
+		r.Results = append(r.Results, q.Into)
+	}
+	return r, true
 }
 
 // BeyondRepair returns a warning for each pipeline that uses the readings of devices, but that no repair
@@ -63,9 +73,11 @@ func (cat *Catalog) BeyondRepair() (warnings []string) {
 // beyondRepair returns the warning of BeyondRepair for one pipeline, or nil.
 func beyondRepair(d *pipelines.Definition, queries []*sql.Query) []string {
 	fromDevices := slices.ContainsFunc(sql.Leaves(queries), func(leaf *sql.Query) bool { return leaf.FromDevices })
-	if _, unfit := sql.RepairPlanOf(queries); unfit == nil || !fromDevices || d.Format != pipeline.JSON {
+	usesReadings := fromDevices && d.Format == pipeline.JSON
+	if _, unfit := sql.RepairPlanOf(queries); unfit == nil || !usesReadings {
 		return nil
 	}
+
 	warning := fmt.Sprintf("pipeline %s cannot be repaired, so it keeps any rows that it has computed from the old readings", d.Name)
 	if len(d.Actors.Map()) > 0 {
 		warning += fmt.Sprintf("; its actors also keep their state, which you can correct with 'gemello pipeline state %s --set FILE'", d.Name)

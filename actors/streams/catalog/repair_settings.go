@@ -39,8 +39,9 @@ func (cat *Catalog) retainForRepairs(ctx context.Context, defs []pipelines.Defin
 				topic.Retention = max(topic.Retention, cat.repairedRetention(ctx, &defs[i], list[i].Plan))
 			}
 		}
+
 		if topic.Retention >= endlessRetention {
-			topic.Retention = -1
+			topic.Retention = -1 // no limit
 		}
 	}
 }
@@ -54,10 +55,12 @@ func (cat *Catalog) repairedRetention(ctx context.Context, d *pipelines.Definiti
 			needed = max(needed, min((*retention)(ctx, leaf.Source), endlessRetention))
 		}
 	}
+
 	needed += (reach.LongestLookback(queries) + monthlyReach).Duration()
 	return max(leastRepairedRetention, needed.Truncate(day)+day)
 }
 
+// EnrichmentKeys returns the keys of the message enrichments of the built-in endpoint.
 func (cat *Catalog) EnrichmentKeys() (keys []string) {
 	for _, e := range cat.Enrichments() {
 		keys = append(keys, e.Key)
@@ -67,8 +70,7 @@ func (cat *Catalog) EnrichmentKeys() (keys []string) {
 
 // ObstacleToRepair returns why a request could not repair a pipeline that compiles, or nil.
 func (cat *Catalog) ObstacleToRepair(d *pipelines.Definition) error {
-	t, _ := cat.Compile(d)
-	return pipelines.ObstacleToRepair(d, t.Plan, cat.EnrichmentKeys())
+	return pipelines.ObstacleToRepair(d, cat.Plan(d), cat.EnrichmentKeys())
 }
 
 // checkRepair refuses the setting repair of a definition that is being applied, if the setting cannot work.
@@ -76,12 +78,17 @@ func (cat *Catalog) checkRepair(d *pipelines.Definition, queries []*sql.Query) e
 	if d.Repair == 0 {
 		return nil
 	}
-	if d.Rules.OrNewest() < windows.Rules6 { // see olderRules
+
+	// With this setting, a definition gets older rules only while the hub has no newer ones: see OlderRules.
+	if d.Rules.OrNewest() < windows.Rules6 {
 		return UpgradeError(d.Name, "the setting repair")
 	}
+
+	// Only a new setting or query is checked against the enrichments. An enrichment that was added later
+	// must not stop a node that applies its configuration.
 	var enrichments []string
 	if stored := cat.Stored(d.Name); stored.Repair == 0 || stored.Query != d.Query {
-		enrichments = cat.EnrichmentKeys() // a later enrichment must not stop a node that applies its configuration
+		enrichments = cat.EnrichmentKeys()
 	}
 	return pipelines.CheckRepair(d, queries, enrichments)
 }

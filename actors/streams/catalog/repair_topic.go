@@ -26,6 +26,7 @@ func (cat *Catalog) EnsureRepairsTopic(ctx context.Context) error {
 	if err := cat.claimRepairsTopic(ctx); err != nil {
 		return err
 	}
+
 	spec := eventlog.RepairsTopic(cat.Hub)
 	if err := cat.Log.EnsureTopics(ctx, spec); err != nil {
 		return CreationError(spec.Name, err)
@@ -38,6 +39,7 @@ func (cat *Catalog) claimRepairsTopic(ctx context.Context) error {
 	if cat.UsesRepairs() {
 		return nil
 	}
+
 	version, err := cat.Settings.Rules()
 	if err != nil {
 		return err
@@ -45,12 +47,15 @@ func (cat *Catalog) claimRepairsTopic(ctx context.Context) error {
 	if windows.Rules(version) < windows.Rules6 {
 		return fmt.Errorf("repairs cannot be used until all nodes are upgraded; finish the upgrade, then try again%.0w", device.ErrUnavailable)
 	}
+
 	topic := eventlog.RepairsTopic(cat.Hub).Name
 	claim := settings.TopicClaim(cat.Hub, topic)
 	return cat.Settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
 		if values[claim.Key] != nil {
 			return nil, nil // another node was faster
 		}
+
+		// Without a claim, an existing topic belongs to a user.
 		switch _, err := cat.Log.Topic(ctx, topic); {
 		case err == nil:
 			return nil, fmt.Errorf("repairs need the topic name %s, but a topic with that name exists; copy its records to another topic if you need them, and delete it%.0w", topic, device.ErrArgument)
@@ -69,6 +74,7 @@ func (cat *Catalog) prepareRepairs(ctx context.Context, defs []pipelines.Definit
 		if defs[i].Repair == 0 || p.Err != nil {
 			continue
 		}
+
 		p.Err = ensure()
 		if p.Err == nil {
 			p.Results = append(p.Results, p.repairs)
@@ -81,15 +87,18 @@ func (cat *Catalog) AppendMarks(ctx context.Context, list []marks.Mark) error {
 	if err := cat.EnsureRepairsTopic(ctx); err != nil {
 		return err
 	}
+
 	appender, err := cat.Log.NewAppender(eventlog.AppenderOptions{})
 	if err != nil {
 		return err
 	}
 	defer appender.Close()
+
 	done := make(chan error, 1)
 	for some := range slices.Chunk(list, marks.PerRecord) {
 		key, value := marks.Encode(rand.Text(), some)
 		record := eventlog.Record{Topic: eventlog.RepairsTopic(cat.Hub).Name, Key: []byte(key), Value: value}
+
 		appender.Append(ctx, &record, func(_ *eventlog.Record, err error) { done <- err })
 		if err := <-done; err != nil {
 			return err

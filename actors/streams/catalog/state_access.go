@@ -17,12 +17,13 @@ type StateAccess struct {
 	References bool
 }
 
-// StateAccess describes the pipeline with a name.
+// StateAccess describes a stored pipeline. The error wraps [ErrNoPipeline] if there is none.
 func (cat *Catalog) StateAccess(name string) (StateAccess, error) {
 	d := cat.Stored(name)
 	if d.Name == "" {
 		return StateAccess{}, fmt.Errorf("%w: %q", ErrNoPipeline, name)
 	}
+
 	t, err := cat.Compile(&d)
 	return cat.stateAccess(&d, &t), err
 }
@@ -34,8 +35,10 @@ func (cat *Catalog) DeviceStateAccess() (list []StateAccess, err error) {
 		if defs[i].Actors == "" {
 			continue
 		}
+
 		t, _ := cat.Compile(&defs[i]) // a definition that does not compile has no plans
-		if slices.ContainsFunc(sql.Actors(t.Plan), func(n *sql.Query) bool { return n.Actor().Device >= 0 }) {
+		keyedByDevice := slices.ContainsFunc(sql.Actors(t.Plan), func(n *sql.Query) bool { return n.Actor().Device >= 0 })
+		if keyedByDevice {
 			list = append(list, cat.stateAccess(&defs[i], &t))
 		}
 	}
@@ -45,10 +48,12 @@ func (cat *Catalog) DeviceStateAccess() (list []StateAccess, err error) {
 func (cat *Catalog) stateAccess(d *pipelines.Definition, t *Compiled) StateAccess {
 	a := StateAccess{Pipeline: d.Name, References: d.References != ""}
 	for _, q := range t.Topics {
-		if a.Topics = append(a.Topics, q.Into); q.Source != cat.Topics.DeviceLog {
+		a.Topics = append(a.Topics, q.Into)
+		if q.Source != cat.Topics.DeviceLog {
 			a.Topics = append(a.Topics, q.Source)
 		}
 	}
+
 	for _, r := range d.References.List() {
 		if r.Topic != "" {
 			a.Topics = append(a.Topics, r.Topic)

@@ -30,11 +30,12 @@ func (ownTopicError) Is(target error) bool {
 }
 
 // refuseTopics returns why a pipeline can't run with the topics that its queries name, or nil.
-// The error wraps an syntax.Error for each place in the script.
+// The error wraps a syntax.Error for each place in the script.
 func (cat *Catalog) refuseTopics(d *pipelines.Definition, queries []*sql.Query) error {
 	if err := cmp.Or(pipelines.CheckLimits(d, queries), pipelines.CheckTopicNames(d, queries)); err != nil {
 		return err
 	}
+
 	err := pipelines.RefuseTopics(d, queries, func(topic string, output bool) (cause, expected string) {
 		switch {
 		case output && eventlog.OwnTopic(cat.Hub, topic):
@@ -57,6 +58,7 @@ func (cat *Catalog) refuseNewOutputs(ctx context.Context, d *pipelines.Definitio
 	if err := cat.RefuseAlarmTopic(d); err != nil {
 		return err
 	}
+
 	return pipelines.RefuseTopics(d, queries, func(topic string, output bool) (cause, expected string) {
 		if !output {
 			return "", ""
@@ -70,8 +72,7 @@ func (cat *Catalog) refuseNewOutputs(ctx context.Context, d *pipelines.Definitio
 
 // RefuseAlarmTopic refuses a definition that writes to the hub's topic of alarm events.
 func (cat *Catalog) RefuseAlarmTopic(d *pipelines.Definition) error {
-	t, _ := cat.Compile(d) // a definition that does not compile writes nothing
-	return pipelines.RefuseTopics(d, t.Plan, func(topic string, output bool) (cause, expected string) {
+	return pipelines.RefuseTopics(d, cat.Plan(d), func(topic string, output bool) (cause, expected string) {
 		if output && cat.Settings.IsAlarmTopic(topic) {
 			return "is not allowed, because only the hub's alarm rules write to this topic", "a different topic name"
 		}
@@ -85,11 +86,12 @@ func (cat *Catalog) storedWrites(name, topic string) bool {
 	if json.Unmarshal(cat.Settings.Get(settings.Pipeline+name), &stored) != nil {
 		return false
 	}
+
 	uses := sql.TopicUses(stored.Query, sql.Options{Inputs: stored.Inputs.Map(), Outputs: stored.Outputs.Map()})
 	return slices.ContainsFunc(uses, func(u sql.TopicUse) bool { return u.Output && u.Topic == topic })
 }
 
-// Unreadable is the pipelines.TopicRule of trials, which write nothing: it refuses the inputs
+// Unreadable is the pipelines.TopicRule of dry runs, which write nothing: it refuses the inputs
 // that gemello tail refuses.
 func (cat *Catalog) Unreadable(topic string, output bool) (cause, expected string) {
 	switch {
@@ -104,8 +106,13 @@ func (cat *Catalog) Unreadable(topic string, output bool) (cause, expected strin
 // RefuseRegistry returns why a pipeline must not use a registry for its sources, or nil. All pipelines
 // over one topic wait together for a schema, and a device could name a new schema in each message.
 func (cat *Catalog) RefuseRegistry(d *pipelines.Definition, queries []*sql.Query) error {
+	if d.Registry == "" {
+		return nil
+	}
+
 	for _, leaf := range sql.Leaves(queries) {
-		if d.Registry != "" && (leaf.FromDevices || d.Messages || eventlog.OwnTopic(cat.Hub, leaf.Source)) {
+		mayComeFromDevices := leaf.FromDevices || d.Messages || eventlog.OwnTopic(cat.Hub, leaf.Source)
+		if mayComeFromDevices {
 			return fmt.Errorf("pipeline %q: a query over %s cannot use a schema registry, because one device could then stall all pipelines; "+
 				"use schema or proto for the messages, and name the registry of a reference as NAME:registry=URL%.0w", d.Name, leaf.Source, pipelines.ErrDefinition)
 		}
@@ -116,22 +123,42 @@ func (cat *Catalog) RefuseRegistry(d *pipelines.Definition, queries []*sql.Query
 // CheckConfigured returns why a node would not start with a pipeline in its configuration. A stored hub may
 // have the same pipeline from an earlier release, whose rules and topic names stay allowed.
 func CheckConfigured(hub string, d pipelines.Definition, stored bool) error {
-	cat := &Catalog{Env: Env{Hub: hub, Log: &eventlog.Log{}, Topics: eventlog.TopicNames{DeviceLog: eventlog.HubTopic(hub, eventlog.TopicDeviceLog)}}}
-	engine := udf.NewEngine()
-	defer engine.Close()
-	queries, err := pipelines.Compile(&d, true)
-	if err == nil {
-		if err := cmp.Or(pipelines.CheckLimits(&d, queries), cat.RefuseRegistry(&d, queries), cat.refuseReferenceTopics(&d), pipelines.CheckFunctions(&d, queries, engine)); err != nil {
+	queries, invalid := pipelines.Compile(&d, true)
+	if invalid == nil {
+		if err := checkWithoutNode(hub, &d, queries); err != nil {
 			return err
 		}
 	}
+
 	if stored {
+		// The definition may compile under the stored rules, and its outputs may not be new.
 		return nil
 	}
-	return cmp.Or(err, pipelines.RefuseTopics(&d, queries, func(topic string, output bool) (cause, expected string) {
-		if err := eventlog.CheckNewTopic(topic, func(string) bool { return false }); output && err != nil {
-			return "is not allowed, because " + err.Error(), "a different topic name"
-		}
-		return "", ""
-	}))
+	return cmp.Or(invalid, pipelines.RefuseTopics(&d, queries, reservedOutput))
+}
+
+// checkWithoutNode makes the checks of a compiled definition that need neither the settings nor the log.
+func checkWithoutNode(hub string, d *pipelines.Definition, queries []*sql.Query) error {
+	cat := &Catalog{Env: Env{
+		Hub:    hub,
+		Log:    &eventlog.Log{},
+		Topics: eventlog.TopicNames{DeviceLog: eventlog.HubTopic(hub, eventlog.TopicDeviceLog)},
+	}}
+	engine := udf.NewEngine()
+	defer engine.Close()
+
+	return cmp.Or(
+		pipelines.CheckLimits(d, queries),
+		cat.RefuseRegistry(d, queries),
+		cat.refuseReferenceTopics(d),
+		pipelines.CheckFunctions(d, queries, engine),
+	)
+}
+
+// reservedOutput is the pipelines.TopicRule that refuses an output whose name no new topic may have.
+func reservedOutput(topic string, output bool) (cause, expected string) {
+	if err := eventlog.CheckNewTopic(topic, func(string) bool { return false }); output && err != nil {
+		return "is not allowed, because " + err.Error(), "a different topic name"
+	}
+	return "", ""
 }

@@ -16,6 +16,7 @@ func (cat *Catalog) Reads(d *pipelines.Definition, topic string) bool {
 	return err == nil && slices.ContainsFunc(t.Topics, func(q QueryTopics) bool { return q.Source == topic })
 }
 
+// SourceTopic returns the topic that a leaf of a query reads. For the devices, that is the device log.
 func (cat *Catalog) SourceTopic(leaf *sql.Query) string {
 	if leaf.FromDevices {
 		return cat.Topics.DeviceLog
@@ -28,6 +29,7 @@ func (cat *Catalog) ShuffleOf(d *pipelines.Definition) eventlog.TopicSpec {
 	return cat.Shuffles[d.Shuffle]
 }
 
+// IsShuffle reports whether a topic is one of the hub's shuffle topics.
 func (cat *Catalog) IsShuffle(topic string) bool {
 	return slices.Contains(cat.Topics.Shuffles[:], topic)
 }
@@ -43,6 +45,7 @@ func (cat *Catalog) NeedsOnePartition(d *pipelines.Definition, topic string) boo
 	return t.Unmergeable != nil && cat.Reads(d, topic)
 }
 
+// WidthOf returns a topic's ID and number of partitions, as a pipeline's course stores them.
 func WidthOf(info eventlog.TopicInfo) settings.Width {
 	return settings.Width{TopicID: hex.EncodeToString(info.ID[:]), Partitions: info.Partitions}
 }
@@ -50,12 +53,20 @@ func WidthOf(info eventlog.TopicInfo) settings.Width {
 // runsUnmerged reports whether a definition without a plan for several partitions may read a topic that has
 // several. An apply may repeat such a definition, as a configuration file does at each start.
 func (cat *Catalog) runsUnmerged(d *pipelines.Definition, topic string, info eventlog.TopicInfo, apply bool) bool {
-	if !cat.Settings.Has(settings.SnapshotsReady) || cat.Settings.Course(d.Name).Widths[topic].TopicID != WidthOf(info).TopicID {
+	switch {
+	case !cat.Settings.Has(settings.SnapshotsReady):
+		// The hub may have nodes of an earlier release.
 		return false
-	}
-	if !apply {
+
+	case cat.Settings.Course(d.Name).Widths[topic].TopicID != WidthOf(info).TopicID:
+		// The course has no width for this topic, so the pipeline is not known to have run before it grew.
+		return false
+
+	case !apply:
+		// Stopping the pipeline would discard its windows.
 		return true
 	}
+
 	stored := cat.Stored(d.Name)
 	return pipelines.SameQueries(&stored, d)
 }
@@ -66,8 +77,7 @@ func (cat *Catalog) QueriesInto(topic string) []*sql.Query {
 	var queries []*sql.Query
 	defs, _, _ := cat.Settings.Pipelines() // a definition that cannot be read or compiled writes no rows
 	for i := range defs {
-		t, _ := cat.Compile(&defs[i])
-		for _, q := range t.Plan {
+		for _, q := range cat.Plan(&defs[i]) {
 			if q.Into == topic {
 				queries = append(queries, q)
 			}
@@ -84,8 +94,8 @@ func (cat *Catalog) RepairedQueryInto(topic string) *sql.Query {
 		if defs[i].Repair == 0 {
 			continue
 		}
-		t, _ := cat.Compile(&defs[i])
-		for _, q := range t.Plan {
+
+		for _, q := range cat.Plan(&defs[i]) {
 			if q.Into == topic && q.FollowsWindow() {
 				return q
 			}

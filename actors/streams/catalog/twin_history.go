@@ -35,13 +35,17 @@ const (
 	twinHistoryTimeout = 10 * time.Second // for all devices cores to start the history
 )
 
-// twinUse says which kinds of queries that may need the twin history a pipeline has.
-type twinUse struct{ Columns, Properties bool }
+// TwinUse says what the queries of a pipeline read that may need the twin history.
+type TwinUse struct {
+	Columns    bool // twin columns
+	Properties bool // application properties, to which enrichments can add values of twins
+}
 
-// TwinUseOf looks at the queries of a pipeline that read a source.
-func TwinUseOf(queries []*sql.Query) (use twinUse) {
+// TwinUseOf returns how the queries of a pipeline depend on twins.
+func TwinUseOf(queries []*sql.Query) (use TwinUse) {
 	for _, leaf := range sql.Leaves(queries) {
-		use.Columns, use.Properties = use.Columns || leaf.ReadsTwin(), use.Properties || leaf.ReadsEnrichments()
+		use.Columns = use.Columns || leaf.ReadsTwin()
+		use.Properties = use.Properties || leaf.ReadsEnrichments()
 	}
 	return use
 }
@@ -50,24 +54,22 @@ func TwinUseOf(queries []*sql.Query) (use twinUse) {
 func (cat *Catalog) NeedsTwins(defs []pipelines.Definition) bool {
 	enriches := cat.Enriches()
 	return slices.ContainsFunc(defs, func(d pipelines.Definition) bool {
-		t, _ := cat.Compile(&d) // a pipeline that does not compile needs nothing
-		use := TwinUseOf(t.Plan)
-		return use.Columns || use.Properties && enriches
+		use := TwinUseOf(cat.Plan(&d))
+		return use.Columns || (use.Properties && enriches)
 	})
 }
 
 // PipelinesNeedTwins reports whether one of the stored pipelines needs the twin history.
 func (cat *Catalog) PipelinesNeedTwins() bool {
-	defs, _, _ := cat.Settings.Pipelines() // Reconcile reports the error
+	defs, _, _ := cat.Settings.Pipelines() // streams.Runner.Reconcile reports the error
 	return cat.NeedsTwins(defs)
 }
 
 // TwinPaths returns the paths of the twin columns of all stored pipelines.
 func (cat *Catalog) TwinPaths() (paths [][]string) {
-	defs, _, _ := cat.Settings.Pipelines() // Reconcile reports the error
+	defs, _, _ := cat.Settings.Pipelines() // streams.Runner.Reconcile reports the error
 	for i := range defs {
-		t, _ := cat.Compile(&defs[i]) // a pipeline that does not compile has no queries
-		for _, leaf := range sql.Leaves(t.Plan) {
+		for _, leaf := range sql.Leaves(cat.Plan(&defs[i])) {
 			paths = append(paths, sql.NewScanner(leaf).TwinPaths()...)
 		}
 	}
@@ -85,8 +87,14 @@ func (cat *Catalog) Enriches() bool {
 // first messages then see the twins of a slightly later time.
 func (cat *Catalog) StartTwinHistory(ctx context.Context, defs []pipelines.Definition) (done func(), err error) {
 	stored, err := cat.Settings.PipelineRuns()
-	if err != nil || !cat.NeedsTwins(defs) || cat.NeedsTwins(stored.Definitions) || resource.RequestOf(ctx).DryRun {
+	if err != nil {
 		return func() {}, err
+	}
+
+	// If a stored pipeline needs the history, it is being written already. A dry run must store no request.
+	firstToNeedIt := cat.NeedsTwins(defs) && !cat.NeedsTwins(stored.Definitions)
+	if !firstToNeedIt || resource.RequestOf(ctx).DryRun {
+		return func() {}, nil
 	}
 	return cat.requestTwinHistory(ctx)
 }
@@ -110,26 +118,33 @@ func (cat *Catalog) StartTwinsFor(ctx context.Context, rules ...alarm.Rule) (don
 // requestTwinHistory stores the request, and waits for the history. done removes the request.
 func (cat *Catalog) requestTwinHistory(ctx context.Context) (done func(), err error) {
 	request, err := json.Marshal(cat.Group.Now().Add(twinRequestLasts))
-	if err == nil {
-		err = cat.Settings.Note(ctx, TwinRequest, func([]byte) ([]byte, error) { return request, nil })
-	}
 	if err != nil {
 		return nil, err
 	}
+	if err := cat.Settings.Note(ctx, TwinRequest, func([]byte) ([]byte, error) { return request, nil }); err != nil {
+		return nil, err
+	}
+
 	cat.AwaitTwinHistory(ctx)
-	return func() {
-		_ = cat.Settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) { // otherwise it expires
-			if !bytes.Equal(values[TwinRequest], request) {
-				return nil, nil // another apply has renewed it
-			}
-			return []settings.Entry{{Key: TwinRequest}}, nil
-		})
-	}, nil
+	return func() { cat.removeTwinRequest(ctx, request) }, nil
 }
 
+// removeTwinRequest removes the given request. A failure does no harm, because the request expires.
+func (cat *Catalog) removeTwinRequest(ctx context.Context, request []byte) {
+	_ = cat.Settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
+		if !bytes.Equal(values[TwinRequest], request) {
+			return nil, nil // another apply has renewed it
+		}
+		return []settings.Entry{{Key: TwinRequest}}, nil
+	})
+}
+
+// AwaitTwinHistory waits until all partitions write the twin history. If they do not confirm that in
+// time, it logs a warning and returns.
 func (cat *Catalog) AwaitTwinHistory(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, twinHistoryTimeout)
 	defer cancel()
+
 	if err := cat.Twins.AwaitRunning(ctx); err != nil {
 		cat.Group.Logger.Warn("not all partitions have confirmed that they write the twin history (the record of twin changes that pipelines read); a pipeline may join its first messages with newer twins", "err", err)
 	}
@@ -143,9 +158,11 @@ func (cat *Catalog) TwinHistoryFrom(ctx context.Context, d *pipelines.Definition
 	if err != nil || !TwinUseOf(t.Plan).Columns {
 		return nil, since, err
 	}
+
 	if offsets, err = cat.DeviceLogEnds(ctx); err != nil {
 		return nil, since, err
 	}
+
 	for p := range offsets {
 		offset, at, ok, err := cat.Twins.CompleteFrom(ctx, int32(p))
 		switch {
@@ -154,8 +171,10 @@ func (cat *Catalog) TwinHistoryFrom(ctx context.Context, d *pipelines.Definition
 		case ok:
 			offsets[p] = offset
 		default:
+			// The partition has no history, so only future messages will have twins.
 			at = cat.Group.Now()
 		}
+
 		if at.After(since) {
 			since = at
 		}
