@@ -26,6 +26,7 @@ func (s *sampleCalls) Call(c *sql.UserCall) (windows.Value, error) {
 	if s.took >= maxSampleCalls {
 		return windows.Value{}, errors.New("the sample has used up its time")
 	}
+
 	v, took, err := s.engine.Run(c, execution.MaxCallTime)
 	s.took += took
 	return v, err
@@ -37,6 +38,7 @@ func envelopeOf(r *eventlog.Record, fromDevices bool) *sql.Envelope {
 	for i, h := range r.Headers {
 		headers[i] = partition.Header{Key: h.Key, Value: h.Value}
 	}
+
 	e := &sql.Envelope{Key: r.Key}
 	pipelines.ShowProperties(e, headers, fromDevices)
 	return e

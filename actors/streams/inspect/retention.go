@@ -21,25 +21,33 @@ func (ins *Inspector) retentionWarnings(ctx context.Context, queries []*sql.Quer
 	if len(spans) == 0 {
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, FieldTimeout)
 	defer cancel()
 	topics := slices.Sorted(maps.Keys(spans))
 	configs, _ := ins.Log.DescribeConfigs(ctx, topics...) // a warning is not worth failing the request
+
 	for _, topic := range topics {
 		kept, known := configs[topic].Number(eventlog.ConfigRetention)
-		if !known || kept < 0 || kept >= spans[topic].Millis() || !configs[topic].HasPolicy("delete") {
-			continue
+		expires := known && kept >= 0 && configs[topic].HasPolicy("delete")
+		if expires && kept < spans[topic].Millis() {
+			list = append(list, ins.retentionWarning(topic, spans[topic], windows.TickOfMillis(kept)))
 		}
-		enough := fmt.Sprintf("%dd", spans[topic]/windows.Day+2) // with room for late records and clock changes
-		remedy := fmt.Sprintf(`run "gemello topic set %s --retention %s"`, topic, enough)
-		if topic == ins.Topics.DeviceLog {
-			remedy = "set log.retention to " + enough
-		}
-		list = append(list, fmt.Sprintf("a window, with any HOLD, GRACE or WITHIN, covers up to %s, but the retention of topic %s is only %s, "+
-			"so a backfill may leave out rows, and an edit may take over only with the next window; the open windows are safe; to avoid both limits, %s, or add up the rows of shorter windows from a topic that is kept for that long",
-			duration.Format(spans[topic].Duration()), topic, duration.Format(windows.TickOfMillis(kept).Duration()), remedy))
 	}
 	return list
+}
+
+// retentionWarning returns the text for a topic whose retention is shorter than the span of its windows.
+func (ins *Inspector) retentionWarning(topic string, span, retention windows.Tick) string {
+	enough := fmt.Sprintf("%dd", span/windows.Day+2) // with room for late records and clock changes
+	remedy := fmt.Sprintf(`run "gemello topic set %s --retention %s"`, topic, enough)
+	if topic == ins.Topics.DeviceLog {
+		remedy = "set log.retention to " + enough
+	}
+
+	return fmt.Sprintf("a window, with any HOLD, GRACE or WITHIN, covers up to %s, but the retention of topic %s is only %s, "+
+		"so a backfill may leave out rows, and an edit may take over only with the next window; the open windows are safe; to avoid both limits, %s, or add up the rows of shorter windows from a topic that is kept for that long",
+		duration.Format(span.Duration()), topic, duration.Format(retention.Duration()), remedy)
 }
 
 // addWindowSpans notes, for each source of q, how much time the windows over the source cover. span is
@@ -53,10 +61,12 @@ func (ins *Inspector) addWindowSpans(spans map[string]windows.Tick, q *sql.Query
 	if q.Dedup != nil {
 		span += q.Dedup.Within
 	}
+
 	if q.IsLeaf() && span > 0 {
 		topic := ins.catalog.SourceTopic(q)
 		spans[topic] = max(spans[topic], span)
 	}
+
 	for _, in := range q.Reads() {
 		for _, part := range in.Query.Parts() {
 			ins.addWindowSpans(spans, part, span)

@@ -15,7 +15,7 @@ import (
 	"github.com/gemello/gemello/windows"
 )
 
-// Bounds of the sample that Runner.Remarks reads of a source: the newest sampleRecords
+// Bounds of the sample that [Inspector.Remarks] reads of a source: the newest sampleRecords
 // records of each of samplePartitions partitions, for no longer than sampleTimeout.
 const (
 	sampleRecords    = 100
@@ -31,19 +31,29 @@ func (ins *Inspector) Remarks(ctx context.Context, d pipelines.Definition) []str
 	if ctx.Err() != nil {
 		return nil
 	}
+
 	d = d.EnsureDefaults()
 	if missing := ins.missingSource(ctx, &d); missing != "" {
 		return []string{missing}
 	}
-	check, err := pipelines.NewStrayCheck(&d, ins.Schemas.Schemas(ctx, d.Registry))
+	return ins.strayWarnings(ctx, &d)
+}
+
+// strayWarnings returns a warning if the keys of the newest records suggest that a group is split
+// over several partitions.
+func (ins *Inspector) strayWarnings(ctx context.Context, d *pipelines.Definition) []string {
+	check, err := pipelines.NewStrayCheck(d, ins.Schemas.Schemas(ctx, d.Registry))
 	if err != nil || check == nil {
 		return nil
 	}
+
+	// One partition cannot split a group.
 	topic := check.Source()
 	offsets, err := ins.Log.Offsets(ctx, topic)
 	if err != nil || len(offsets) < 2 {
 		return nil
 	}
+
 	seen := 0
 	for p := range int32(min(len(offsets), samplePartitions)) {
 		r := offsets[p]
@@ -53,9 +63,10 @@ func (ins *Inspector) Remarks(ctx context.Context, d pipelines.Definition) []str
 			return nil
 		})
 		if err != nil {
-			break
+			break // judge by the records that were read
 		}
 	}
+
 	if check.Strays() == 0 {
 		return nil
 	}
@@ -65,17 +76,14 @@ func (ins *Inspector) Remarks(ctx context.Context, d pipelines.Definition) []str
 // missingSource returns a warning when the source topic does not exist, with the name that
 // was probably meant, else "".
 func (ins *Inspector) missingSource(ctx context.Context, d *pipelines.Definition) string {
-	queries, err := ins.catalog.PlanFor(d, true)
-	if err != nil {
-		return ""
-	}
-	for _, q := range sql.Leaves(queries) {
+	for _, q := range sql.Leaves(ins.catalog.Plan(d)) {
 		if q.FromDevices {
 			continue
 		}
 		if _, err := ins.Log.Topic(ctx, q.Source); !errors.Is(err, eventlog.ErrNoTopic) {
 			continue
 		}
+
 		text := fmt.Sprintf("the topic %s does not exist, so the pipeline waits until the topic is created", q.Source)
 		names, err := ins.Log.TopicNames(ctx)
 		if err != nil {

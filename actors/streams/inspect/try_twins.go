@@ -37,15 +37,18 @@ type logPlace struct {
 	offset    int64
 }
 
+// of returns the twin of a message's sender, or nil.
 func (t *triedTwins) of(r *trial.Record) []byte {
-	if twin, ok := t.past[logPlace{r.Partition, r.Offset}]; ok {
+	if twin, ok := t.past[logPlace{partition: r.Partition, offset: r.Offset}]; ok {
 		return twin
 	}
 	return t.current[r.Sender()]
 }
 
+// count adds the size of a twin to the total. It returns an error if the total exceeds the limit.
 func (t *triedTwins) count(twin []byte) error {
-	if t.bytes += len(twin); t.bytes > maxTriedBytes {
+	t.bytes += len(twin)
+	if t.bytes > maxTriedBytes {
 		return fmt.Errorf("%w: a dry run reads at most %d MiB of twins; choose a later start time", ErrTooMuch, maxTriedBytes>>20)
 	}
 	return nil
@@ -57,21 +60,31 @@ func (ins *Inspector) addTwins(ctx context.Context, o *trial.Options) ([]pipelin
 	if err != nil {
 		return nil, err
 	}
+
 	use := catalog.TwinUseOf(queries)
 	if use.Properties && ins.catalog.Enriches() {
 		o.Enrichments = ins.Enrichments()
 	}
-	if !use.Columns && !slices.ContainsFunc(o.Enrichments, func(e twinhistory.Enrichment) bool { return e.ReadsTwin() }) {
+
+	enrichesFromTwins := slices.ContainsFunc(o.Enrichments, func(e twinhistory.Enrichment) bool { return e.ReadsTwin() })
+	if !use.Columns && !enrichesFromTwins {
 		return nil, nil
 	}
+
 	t := &triedTwins{past: map[logPlace][]byte{}, current: map[device.Ref][]byte{}}
 	o.Twin = t.of
+	return ins.findTwins(ctx, t, o.Inputs[sql.DevicesSource])
+}
+
+// findTwins fills t for records of the device log. It returns a warning if it has to use current twins.
+func (ins *Inspector) findTwins(ctx context.Context, t *triedTwins, records []trial.Record) ([]pipeline.Warning, error) {
 	byPartition := make([][]*trial.Record, ins.Group.Partitions)
-	for i, records := 0, o.Inputs[sql.DevicesSource]; i < len(records); i++ {
+	for i := range records {
 		if r := &records[i]; r.IsMessage() {
 			byPartition[r.Partition] = append(byPartition[r.Partition], r)
 		}
 	}
+
 	var uncovered []*trial.Record
 	for p, messages := range byPartition {
 		rest, err := ins.findPastTwins(ctx, t, int32(p), messages)
@@ -83,9 +96,10 @@ func (ins *Inspector) addTwins(ctx context.Context, o *trial.Options) ([]pipelin
 	if len(uncovered) == 0 {
 		return nil, nil
 	}
-	return []pipeline.Warning{{Kind: pipeline.SourceWarning, Message: fmt.Sprintf(
-		"the dry run uses the current twins for %s, because the hub keeps earlier twins only while a pipeline reads twins", plural.Count(int64(len(uncovered)), "message"),
-	)}}, ins.findCurrentTwins(ctx, t, uncovered)
+
+	text := fmt.Sprintf("the dry run uses the current twins for %s, because the hub keeps earlier twins only while a pipeline reads twins",
+		plural.Count(int64(len(uncovered)), "message"))
+	return []pipeline.Warning{{Kind: pipeline.SourceWarning, Message: text}}, ins.findCurrentTwins(ctx, t, uncovered)
 }
 
 // findPastTwins looks up the messages of one partition in the history, and returns those that the
@@ -97,17 +111,20 @@ func (ins *Inspector) findPastTwins(ctx context.Context, t *triedTwins, p int32,
 	}
 	past := ins.Twins.NewPast(p, keys)
 	defer past.Close()
+
 	counted := map[*byte]bool{} // messages share the bytes of a version
 	for _, r := range messages {
-		twin, ok, err := past.Twin(ctx, r.Sender().Key(), r.Offset)
+		twin, covered, err := past.Twin(ctx, r.Sender().Key(), r.Offset)
 		if err == nil && len(twin) > 0 && !counted[&twin[0]] {
-			counted[&twin[0]], err = true, t.count(twin)
+			counted[&twin[0]] = true
+			err = t.count(twin)
 		}
+
 		switch {
 		case err != nil:
 			return nil, err
-		case ok:
-			t.past[logPlace{p, r.Offset}] = twin
+		case covered:
+			t.past[logPlace{partition: p, offset: r.Offset}] = twin
 		default:
 			uncovered = append(uncovered, r)
 		}
@@ -115,30 +132,38 @@ func (ins *Inspector) findPastTwins(ctx context.Context, t *triedTwins, p int32,
 	return uncovered, nil
 }
 
+// findCurrentTwins reads the current twin of each sender of the messages.
 func (ins *Inspector) findCurrentTwins(ctx context.Context, t *triedTwins, messages []*trial.Record) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(twinLookups)
+
 	asked := map[device.Ref]bool{}
 	for _, r := range messages {
 		sender := r.Sender()
 		if asked[sender] || sender.Valid() != nil {
 			continue
 		}
+
 		asked[sender] = true
-		g.Go(func() error {
-			doc, err := ins.CurrentTwin(ctx, sender)
-			if errors.Is(err, device.ErrNotFound) || errors.Is(err, device.ErrModuleNotFound) {
-				return nil
-			}
-			if err != nil {
-				return fmt.Errorf("cannot read the twin of %s for the dry run: %w", sender, err)
-			}
-			twin, err := doc.Twin.AppendBinary(nil)
-			t.mu.Lock()
-			defer t.mu.Unlock()
-			t.current[sender] = twin
-			return errors.Join(err, t.count(twin))
-		})
+		g.Go(func() error { return ins.findCurrentTwin(ctx, t, sender) })
 	}
 	return g.Wait()
+}
+
+// findCurrentTwin adds the current twin of one sender to t. A sender that was deleted has no twin.
+func (ins *Inspector) findCurrentTwin(ctx context.Context, t *triedTwins, sender device.Ref) error {
+	doc, err := ins.CurrentTwin(ctx, sender)
+	if errors.Is(err, device.ErrNotFound) || errors.Is(err, device.ErrModuleNotFound) {
+		return nil
+	}
+	if err != nil {
+		return fmt.Errorf("cannot read the twin of %s for the dry run: %w", sender, err)
+	}
+
+	twin, err := doc.Twin.AppendBinary(nil)
+
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.current[sender] = twin
+	return errors.Join(err, t.count(twin))
 }

@@ -13,76 +13,54 @@ import (
 	"github.com/gemello/gemello/windows"
 )
 
-// Bounds of trials that are watched. What is beyond them is cut, not refused.
+// Bounds of dry runs that are watched. What is beyond them is cut, not refused.
 const (
 	tryReading    = 8 * time.Second
 	maxTriedWrite = 64 << 20 // bytes of rows
 )
 
-// Reasons for which a trial ended early.
+// Reasons for which a dry run ended early.
 const (
 	cutRecords = "records"
 	cutMemory  = "memory"
 	cutTime    = "time"
 )
 
-// TrialEnd is what a trial came to.
+// TrialEnd sums up a run of [Inspector.TryWatched].
 type TrialEnd struct {
 	Records, Rows int
-	Cut           string // why there could be more: records, memory or time; "": there is nothing more
+	Cut           string // the limit that ended the run early: "records", "memory" or "time"; "" for a complete run
 	Warnings      []pipeline.Warning
 }
 
-// TryWatched is Try for who looks on: tell gets what is written as it comes. Where there are
-// more records than a trial takes, it runs up to the instant that it has all partitions until.
-// An error of tell ends the trial and is returned.
-func (ins *Inspector) TryWatched(ctx context.Context, d pipelines.Definition, since time.Time, tell func(*trial.Progress) error) (TrialEnd, error) {
-	var end TrialEnd
+// TryWatched is like [Inspector.Try], but passes the rows to report as they are written. If the sources
+// have too many records, it runs up to the last instant for which it has read all partitions.
+// An error of report ends the dry run and is returned.
+func (ins *Inspector) TryWatched(ctx context.Context, d pipelines.Definition, since time.Time, report func(*trial.Progress) error) (TrialEnd, error) {
 	running, stop := context.WithTimeoutCause(ctx, tryTimeout, errTrialTimeout)
 	defer stop()
+
 	o, sources, err := ins.trialOf(running, d)
 	if err != nil {
-		return end, err
+		return TrialEnd{}, err
 	}
-	end.Warnings = ins.dryRunWarnings(running, d)
+	end := TrialEnd{Warnings: ins.dryRunWarnings(running, d)}
+
+	// Reading has a shorter timeout, so that time is left to run the records that were read.
 	reading, cancel := context.WithTimeout(ctx, tryReading)
 	defer cancel()
-	for i, s := range sources {
-		share := prefix{ctx: reading, left: budget{maxTried / len(sources), maxTriedBytes / len(sources)}, until: o.Until}
-		records, partitions, err := ins.recordsSince(running, s, since, &share)
-		if err != nil {
-			return end.after(running, err)
-		}
-		if share.cut != "" {
-			end.Cut, o.Until = share.cut, share.until
-		}
-		for _, earlier := range sources[:i] {
-			o.Inputs[earlier.Name] = upTo(o.Inputs[earlier.Name], o.Until)
-		}
-		o.Inputs[s.Name], o.Partitions = upTo(records, o.Until), max(o.Partitions, partitions)
+	end.Cut, err = ins.addPrefixes(running, reading, &o, sources, since)
+	if err != nil {
+		return end.after(running, err)
 	}
+
 	warnings, err := ins.addTwins(running, &o)
 	if err != nil {
 		return end.after(running, err)
 	}
 	end.Warnings = append(end.Warnings, warnings...)
-	var written int
-	o.Watch = func(p *trial.Progress) error {
-		end.Records = p.Records
-		for _, rows := range p.Result.Outputs {
-			end.Rows += len(rows)
-			for i := range rows {
-				written += len(rows[i].Key) + len(rows[i].Value)
-			}
-		}
-		if err := tell(p); err != nil {
-			return err
-		}
-		if written > maxTriedWrite {
-			return trial.ErrMemory
-		}
-		return nil
-	}
+
+	o.Watch = end.watch(report)
 	result, err := trial.RunContext(running, o)
 	if result != nil {
 		end.Warnings = append(end.Warnings, streams.SourceWarnings(result.Remarks)...)
@@ -90,7 +68,56 @@ func (ins *Inspector) TryWatched(ctx context.Context, d pipelines.Definition, si
 	return end.after(running, err)
 }
 
-// after returns the end of a trial that has returned err. A bound that was reached is a cut, not
+// addPrefixes gives a dry run the first records of each source, as many as fit and are read before
+// reading ends. If it leaves records out, it moves o.Until back and returns the reason.
+func (ins *Inspector) addPrefixes(running, reading context.Context, o *trial.Options, sources []trial.Source, since time.Time) (cut string, _ error) {
+	total := budget{records: maxTried, bytes: maxTriedBytes}
+	for i, s := range sources {
+		share := prefix{ctx: reading, left: total.dividedBy(len(sources)), until: o.Until}
+		records, partitions, err := ins.recordsSince(running, s, since, &share)
+		if err != nil {
+			return cut, err
+		}
+
+		o.Inputs[s.Name] = records
+		o.Partitions = max(o.Partitions, partitions)
+		if share.cut != "" {
+			cut = share.cut
+			o.Until = share.until
+		}
+
+		// All sources must end at the same instant, or the last rows would lack a part of their input.
+		for _, read := range sources[:i+1] {
+			o.Inputs[read.Name] = upTo(o.Inputs[read.Name], o.Until)
+		}
+	}
+	return cut, nil
+}
+
+// watch returns a function for trial.Options.Watch that counts the progress in e, passes it to report,
+// and ends a dry run that has written too much.
+func (e *TrialEnd) watch(report func(*trial.Progress) error) func(*trial.Progress) error {
+	written := 0
+	return func(p *trial.Progress) error {
+		e.Records = p.Records
+		for _, rows := range p.Result.Outputs {
+			e.Rows += len(rows)
+			for i := range rows {
+				written += len(rows[i].Key) + len(rows[i].Value)
+			}
+		}
+
+		if err := report(p); err != nil {
+			return err
+		}
+		if written > maxTriedWrite {
+			return trial.ErrMemory
+		}
+		return nil
+	}
+}
+
+// after returns the end of a dry run that has returned err. A bound that was reached is a cut, not
 // an error.
 func (e TrialEnd) after(running context.Context, err error) (TrialEnd, error) {
 	switch {
@@ -104,21 +131,20 @@ func (e TrialEnd) after(running context.Context, err error) (TrialEnd, error) {
 	return e, nil
 }
 
-// errCut ends the reading of a partition at its bounds.
-var errCut = errors.New("enough")
-
-// prefix reads a topic as far as it may, and notes up to which arrival that is whole. Each
-// partition may use up its part of what is left.
+// prefix is the allowance that cuts a topic off at the limits. Each partition may use an equal share
+// of what the earlier partitions have left.
 type prefix struct {
-	ctx        context.Context // reading ends with it
-	left, part budget
-	last       windows.Tick // newest arrival in the partition at hand
-	until      windows.Tick
-	cut        string
+	ctx   context.Context // reading ends with it
+	left  budget          // for the rest of the topic
+	part  budget          // for the rest of the current partition
+	last  windows.Tick    // the arrival of the last record taken from the current partition
+	until windows.Tick    // the arrival up to which all partitions were read
+	cut   string          // why a partition was cut off, or ""
 }
 
 func (p *prefix) begin(since windows.Tick, partitions int32) {
-	p.last, p.part = since, budget{p.left.records / int(partitions), p.left.bytes / int(partitions)}
+	p.last = since
+	p.part = p.left.dividedBy(int(partitions))
 }
 
 func (p *prefix) take(arrival windows.Tick, size int) error {
@@ -130,11 +156,12 @@ func (p *prefix) take(arrival windows.Tick, size int) error {
 	case p.part.bytes < size:
 		p.cut = cutMemory
 	default:
-		p.part = budget{p.part.records - 1, p.part.bytes - size}
-		p.left = budget{p.left.records - 1, p.left.bytes - size}
+		p.part.spend(size)
+		p.left.spend(size)
 		p.last = arrival
 		return nil
 	}
+
 	p.until = min(p.until, p.last)
 	return errCut
 }

@@ -1,18 +1,15 @@
 package inspect
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/partition/trial"
 	"github.com/gemello/gemello/actors/streams"
-	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/fields"
 	"github.com/gemello/gemello/sql/pipeline"
-	"github.com/gemello/gemello/windows"
 )
 
 // Samples has the fields of the sources that were sampled for one request, so that many pipelines
@@ -27,10 +24,12 @@ func (ins *Inspector) UnknownFields(ctx context.Context, d pipelines.Definition,
 	if err != nil {
 		return nil
 	}
+
 	list := append(streams.SourceWarnings(ins.retentionWarnings(ctx, queries)), ins.unknownFields(ctx, &d, queries, samples)...)
 	if d.Decoder != "" { // a decoder also fails when the sample has used up its time
 		return list
 	}
+
 	for _, source := range trial.SourcesOf(queries) {
 		if sample := samples[d.Payload()][source.Name]; sample != nil {
 			list = append(list, streams.SourceWarnings(sample.Unreadable().Lines("among the newest records of "+source.Name+", "))...)
@@ -39,19 +38,11 @@ func (ins *Inspector) UnknownFields(ctx context.Context, d pipelines.Definition,
 	return list
 }
 
+// unknownFields returns the warnings that a dry run shares with UnknownFields: about fields, about the
+// keys of references, and about late without out_of_order.
 func (ins *Inspector) unknownFields(ctx context.Context, d *pipelines.Definition, queries []*sql.Query, all Samples) []pipeline.Warning {
-	ctx, cancel := context.WithTimeout(ctx, FieldTimeout)
-	defer cancel()
-	format := d.Payload()
-	if all[format] == nil {
-		all[format] = map[string]*fields.Sample{}
-	}
-	samples := all[format]
-	for _, q := range sql.Leaves(queries) {
-		if _, sampled := samples[q.Source]; !sampled {
-			samples[q.Source], _ = ins.Fields(ctx, q.Source, format) // a warning is not worth failing the request
-		}
-	}
+	samples := ins.sampleSources(ctx, queries, d.Payload(), all)
+
 	list := append(fields.Unknown(d.Query, queries, samples), ins.catalog.KeyWarnings(d, queries)...)
 	if !ins.runner.FollowsWriter(d, queries) { // in a chain, no row overtakes another
 		list = append(list, pipelines.LateAloneWarnings(d, queries)...)
@@ -59,13 +50,31 @@ func (ins *Inspector) unknownFields(ctx context.Context, d *pipelines.Definition
 	return list
 }
 
+// sampleSources adds the missing samples of the queries' sources to all. It returns the samples of the format.
+func (ins *Inspector) sampleSources(ctx context.Context, queries []*sql.Query, format pipeline.Payload, all Samples) map[string]*fields.Sample {
+	ctx, cancel := context.WithTimeout(ctx, FieldTimeout)
+	defer cancel()
+
+	if all[format] == nil {
+		all[format] = map[string]*fields.Sample{}
+	}
+	samples := all[format]
+
+	for _, q := range sql.Leaves(queries) {
+		if _, sampled := samples[q.Source]; !sampled {
+			samples[q.Source], _ = ins.Fields(ctx, q.Source, format) // a warning is not worth failing the request
+		}
+	}
+	return samples
+}
+
 // dryRunWarnings returns the warnings about a definition that is tried and not applied.
 func (ins *Inspector) dryRunWarnings(ctx context.Context, d pipelines.Definition) []pipeline.Warning {
-	d = d.EnsureDefaults()
-	d.Rules = cmp.Or(d.Rules, catalog.OlderRules(d, ins.catalog.Stored(d.Name), windows.NewestRules))
+	d = ins.asApplied(d)
 	queries, err := pipelines.Compile(&d, true)
 	if err != nil {
 		return nil
 	}
+
 	return slices.Concat(pipelines.Warnings(&d, queries), ins.runner.ChainWarnings(&d, queries), ins.unknownFields(ctx, &d, queries, Samples{}))
 }

@@ -2,13 +2,10 @@ package inspect
 
 import (
 	"context"
-	"fmt"
-	"slices"
 	"time"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/streams"
-	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
 )
@@ -24,82 +21,87 @@ func (ins *Inspector) Why(ctx context.Context, name, key string, end time.Time) 
 	if err != nil {
 		return pipelines.Why{}, err
 	}
+
 	var at windows.Tick
 	if !end.IsZero() {
 		at = windows.TickOf(end)
 	}
-	var all, analytic []pipelines.Why
-	for i, root := range queries {
-		subject, q, ok := pipelines.SubjectOf(queries, i)
-		if !ok || root.Part() > 0 || len(all)+len(analytic) == maxExplained || len(all) > 0 && q.Operator == nil && !q.InWindowList() && q.Window.Regular() {
-			continue
-		}
-		w := ins.runner.Explain(ctx, &s, q, &subject, key, at)
-		ins.runner.ExplainChains(ctx, &w, &s, root)
-		if q.Waiting().Kind == sql.WaitsForOrder { // These come last, so that they do not displace a window.
-			analytic = append(analytic, w)
-			continue
-		}
-		// Only the last node of a query writes its rows to the output.
-		if rowKey := key; w.Closed && q == root {
-			if len(q.Keys) == 0 {
-				rowKey = windowKey
-			}
-			if rowKey != "" {
-				ins.findRow(ctx, &w, q, &s, rowKey)
-			}
-		}
-		if len(all) == 0 {
-			ins.explainCourse(ctx, &w, &s, q)
-		}
-		all = append(all, w)
-	}
-	if all = append(all, analytic...); len(all) == 0 {
+
+	list := ins.explainQueries(ctx, &s, queries, key, at)
+	if len(list) == 0 {
+		// No query has a node whose rows wait, so explain the pipeline by its first query.
 		w := ins.runner.Explain(ctx, &s, queries[0], nil, key, at)
 		if queries[0].KeepsState() {
 			ins.runner.ExplainChains(ctx, &w, &s, queries[0])
 		}
 		return w, nil
 	}
-	for _, w := range all[1:] {
-		all[0].Text += "\n" + w.Text
+
+	first := list[0]
+	for _, w := range list[1:] {
+		first.Text += "\n" + w.Text
 	}
-	return all[0], nil
+	return first, nil
+}
+
+// explainQueries explains the queries whose rows wait for something. Analytic functions come last,
+// so that they do not displace a window.
+func (ins *Inspector) explainQueries(ctx context.Context, s *streams.Status, queries []*sql.Query, key string, at windows.Tick) []pipelines.Why {
+	var list, analytic []pipelines.Why
+	for i, root := range queries {
+		if len(list)+len(analytic) == maxExplained {
+			break
+		}
+
+		subject, q, waits := pipelines.SubjectOf(queries, i)
+		isFirst := len(list) == 0
+		switch {
+		case !waits:
+			// The query has no window, left join, pattern or analytic function.
+			continue
+
+		case root.Part() > 0:
+			// The first part of a union stands for all parts.
+			continue
+
+		case !isFirst && isPlainWindow(q):
+			// Only a query with rules of its own is worth a further explanation.
+			continue
+		}
+
+		w := ins.runner.Explain(ctx, s, q, &subject, key, at)
+		ins.runner.ExplainChains(ctx, &w, s, root)
+		if q.Waiting().Kind == sql.WaitsForOrder {
+			analytic = append(analytic, w)
+			continue
+		}
+
+		// Only the last node of a query writes its rows to the output.
+		mayHaveRow := w.Closed && q == root
+		if rowKey := rowKeyOf(q, key); mayHaveRow && rowKey != "" {
+			ins.findRow(ctx, &w, q, s, rowKey)
+		}
+		if isFirst {
+			ins.explainCourse(ctx, &w, s, q)
+		}
+		list = append(list, w)
+	}
+	return append(list, analytic...)
+}
+
+// isPlainWindow reports whether a node that waits is a single tumbling or hopping window of a constant
+// size, without HOLD.
+func isPlainWindow(q *sql.Query) bool {
+	return q.Operator == nil && !q.InWindowList() && q.Window.Regular()
 }
 
 // windowKey is the key of rows whose group is the window alone.
 const windowKey = "[]"
 
-// explainCourse adds to the explanation of a window what the start or an edit of the pipeline means for it.
-func (ins *Inspector) explainCourse(ctx context.Context, w *pipelines.Why, s *streams.Status, q *sql.Query) {
-	if w.EndTime == "" {
-		return
+// rowKeyOf returns the key of the row to look for, or "" if the query needs a key and the user gave none.
+func rowKeyOf(q *sql.Query, given string) string {
+	if len(q.Keys) == 0 {
+		return windowKey
 	}
-	course := ins.Settings.Course(w.Pipeline)
-	t, _ := ins.catalog.Compile(&s.Definition) // q is one of its queries
-	skipped := course.Current.Partial[slices.IndexFunc(t.Plan, func(other *sql.Query) bool { return other.Hash() == q.Hash() })]
-	hold, holds := q.Operator.(sql.Hold)
-	switch began := ins.runner.Began(ctx, &s.Definition); {
-	case course.From != nil && w.End < *course.From:
-		w.Text += fmt.Sprintf("The window has no row, because the pipeline was started with the rows from %s on.\n", *course.From)
-	case course.Current.SkipsPartial && skipped.Has(w.End):
-		w.Partial = true
-		w.Text += "The pipeline leaves this window out, because it was started in the past, and the log has only partial input for the window. " +
-			"To compute the row from the history, run \"gemello pipeline repair\".\n"
-	case q.Window == nil:
-	case q.FixedWindow() == nil && w.End-q.Lookback() < began: // where a session began is not known any more
-		w.Text += fmt.Sprintf("The window is partial if it began before the pipeline did: it lacks the records from before %s.\n", began)
-	case q.FixedWindow() != nil && q.Window.Start(w.End)-(q.Lookback()-q.Reach()) < began:
-		w.Partial = true
-		w.Text += fmt.Sprintf("The window is partial: it began before the pipeline did, so it lacks the records from before %s. "+
-			"To include them, run \"gemello pipeline repair\", or apply the pipeline with --restart and --from.\n", began)
-	case holds && q.Window.Start(w.End)-hold.Valid < began:
-		w.Text += fmt.Sprintf("HOLD cannot carry readings from before %s into the window, because the pipeline began then.\n", began)
-	}
-	if h := s.Handover; h != nil && w.End <= h.At {
-		w.Text += fmt.Sprintf("The previous query writes this window, because the pipeline was changed with the switch time %s.\n", h.At)
-	}
-	if s.State == streams.StateCatchingUp {
-		w.Text += fmt.Sprintf("The pipeline is catching up: %d%% is done, and %s are left.\n", s.CatchUp.Percent(), plural.Count(s.CatchUp.Left, "offset"))
-	}
+	return given
 }
