@@ -16,16 +16,30 @@ import (
 // sources share a series.
 func TestMetricsOfAPipeline(t *testing.T) {
 	m := New(prometheus.NewRegistry(), time.Now)
-	f := func(name string, work, out int64, open int) partition.PipelineFigures {
-		return partition.PipelineFigures{Name: name, Work: work, Out: out, OpenWindows: open, Watermark: windows.Unset}
-	}
-	m.Observe("s", 0, []partition.PipelineFigures{f("a", 30, 0, 2), f("b", 5, 5, 1)}, 4*time.Second)
-	m.Observe("shuffle", 0, []partition.PipelineFigures{f("a", 1, 1, 3)}, time.Second)
-	m.Observe("s", 0, []partition.PipelineFigures{f("a", 30, 0, 2), f("b", 10, 10, 1)}, 2*time.Second)
-	for name, want := range map[string][3]float64{"a": {4, 5, 1}, "b": {3, 1, 10}} {
-		cpu, open, rows := testutil.ToFloat64(m.cpu.WithLabelValues(name, "0")), testutil.ToFloat64(m.windows.WithLabelValues(name, "0")), testutil.ToFloat64(m.rows.WithLabelValues(name, "0"))
-		if got := [3]float64{cpu, open, rows}; got != want {
-			t.Errorf("%s: seconds, windows and rows %v, want %v", name, got, want)
+	m.Observe("s", 0, []partition.PipelineFigures{
+		{Name: "a", Work: 30, OpenWindows: 2, Watermark: windows.Unset},
+		{Name: "b", Work: 5, Out: 5, OpenWindows: 1, Watermark: windows.Unset},
+	}, 4*time.Second)
+	m.Observe("shuffle", 0, []partition.PipelineFigures{
+		{Name: "a", Work: 1, Out: 1, OpenWindows: 3, Watermark: windows.Unset},
+	}, time.Second)
+	m.Observe("s", 0, []partition.PipelineFigures{
+		{Name: "a", Work: 30, OpenWindows: 2, Watermark: windows.Unset},
+		{Name: "b", Work: 10, Out: 10, OpenWindows: 1, Watermark: windows.Unset},
+	}, 2*time.Second)
+
+	type values struct{ seconds, windows, rows float64 }
+	for name, want := range map[string]values{
+		"a": {seconds: 4, windows: 5, rows: 1},
+		"b": {seconds: 3, windows: 1, rows: 10},
+	} {
+		got := values{
+			seconds: testutil.ToFloat64(m.cpu.WithLabelValues(name, "0")),
+			windows: testutil.ToFloat64(m.windows.WithLabelValues(name, "0")),
+			rows:    testutil.ToFloat64(m.rows.WithLabelValues(name, "0")),
+		}
+		if got != want {
+			t.Errorf("%s: got %+v, want %+v", name, got, want)
 		}
 	}
 }
@@ -42,16 +56,19 @@ func TestGaugesEndWhenAPartitionMovesOrAPipelineIsDeleted(t *testing.T) {
 			t.Errorf("%s: %v series of suspension, lag and rows, want %v", when, got, want)
 		}
 	}
+
 	m.Retain(map[string][]pipelines.Definition{"s": {{Name: "a"}}})
 	observe(0, 5)
 	observe(1, 5)
 	m.Leave(0)
 	check("after a partition has moved away", 1, 2)
+
 	observe(0, 7)
 	check("after the partition has come back", 2, 2)
 	if rows := testutil.ToFloat64(m.rows.WithLabelValues("a", "0")); rows != 7 {
 		t.Errorf("%v rows are counted, want 7", rows)
 	}
+
 	m.Retain(nil)
 	observe(0, 8) // the core has not switched yet
 	check("after the pipeline was deleted", 0, 0)
@@ -62,6 +79,7 @@ func TestTheMetricOfSkippedRecordsAddsUpTheSources(t *testing.T) {
 	m.ObserveSkipped("one", 0, "p", 2)
 	m.ObserveSkipped("two", 0, "p", 3)
 	m.ObserveSkipped("one", 0, "p", 4)
+
 	if got := testutil.ToFloat64(m.skipped.WithLabelValues("p", "0")); got != 7 {
 		t.Errorf("%v skipped records, want 7", got)
 	}

@@ -8,16 +8,22 @@ import (
 )
 
 func TestTheGaugeOfARemarkEndsWithTheRemark(t *testing.T) {
-	for name, end := range map[string]func(*Metrics, AffectedSeries){
-		"lasts":   func(*Metrics, AffectedSeries) {},
-		"expired": func(m *Metrics, set AffectedSeries) { m.ObserveRemarks("s", 0, nil, set) },
-		"moved":   func(m *Metrics, _ AffectedSeries) { m.Leave(0) },
-		"deleted": func(m *Metrics, _ AffectedSeries) { m.Forget("p") },
+	for _, c := range []struct {
+		name   string
+		then   func(*Metrics, AffectedSeries)
+		exists bool
+	}{
+		{name: "lasts", then: func(*Metrics, AffectedSeries) {}, exists: true},
+		{name: "expired", then: func(m *Metrics, set AffectedSeries) { m.ObserveRemarks("s", 0, nil, set) }},
+		{name: "moved", then: func(m *Metrics, _ AffectedSeries) { m.Leave(0) }},
+		{name: "deleted", then: func(m *Metrics, _ AffectedSeries) { m.Forget("p") }},
 	} {
 		m := New(nil, time.Now)
-		end(m, m.ObserveRemarks("s", 0, map[string]remark.Tally{"p": {Counts: []remark.Count{{Kind: remark.Late, N: 1}}}}, nil))
-		if exists := m.affected.DeleteLabelValues("p", "0", "s", "late"); exists != (name == "lasts") {
-			t.Errorf("%s: the series exists: %t", name, exists)
+		set := m.ObserveRemarks("s", 0, map[string]remark.Tally{"p": {Counts: []remark.Count{{Kind: remark.Late, N: 1}}}}, nil)
+
+		c.then(m, set)
+		if exists := m.affected.DeleteLabelValues("p", "0", "s", "late"); exists != c.exists {
+			t.Errorf("%s: the series exists: %t", c.name, exists)
 		}
 	}
 }
