@@ -59,14 +59,14 @@ func appendMarks(ctx context.Context, p *hub.Parts, at int64, spans []recorder.D
 func marksOf(r *catalog.Repairable, imported int64, spans []recorder.DeviceSpan) (list []marks.Mark) {
 	oldest := windows.TickOfMillis(imported) - r.Repair
 	for _, s := range spans {
-		m := marks.Mark{Pipeline: r.Name, From: max(s.First(), oldest), To: s.Last()}
+		m := marks.Mark{Pipeline: r.Name, Events: s.Common(windows.Since(oldest))}
 		if r.OwnTime { // only the query knows the event times
-			m.From, m.To = oldest, m.To+r.Early
+			m.Events = windows.Between(oldest, s.Last()+r.Early)
 		}
 		if r.Plan.PerDevice {
 			m.Device = s.Device
 		}
-		if m.From <= m.To {
+		if !m.Events.IsEmpty() {
 			list = append(list, m)
 		}
 	}

@@ -11,16 +11,15 @@ import (
 
 // A Mark says that the rows of a pipeline lack some input.
 type Mark struct {
-	Pipeline string `json:"pipeline"`
+	Pipeline string
 	// Device is "" if the mark concerns all devices.
-	Device string `json:"device,omitempty"`
-	// From and To are the first and the last event time of the input.
-	From windows.Tick `json:"from"`
-	To   windows.Tick `json:"to"`
+	Device string
+	// Events has the event times of the input.
+	Events windows.Span
 	// Count is the number of late readings, and Sender is their device or record key, if that is known.
 	// A mark for a corrected or incomplete row has neither.
-	Count  int64  `json:"count,omitempty"`
-	Sender string `json:"sender,omitempty"`
+	Count  int64
+	Sender string
 }
 
 // KeyPrefix begins the key of each record with marks.
@@ -29,14 +28,31 @@ const KeyPrefix = "m/"
 const formatVersion = 1
 
 type record struct {
-	Version int    `json:"version"`
-	Marks   []Mark `json:"marks"`
+	Version int          `json:"version"`
+	Marks   []storedMark `json:"marks"`
+}
+
+// storedMark is a [Mark] in a record. From and To are the first and the last event time.
+type storedMark struct {
+	Pipeline string       `json:"pipeline"`
+	Device   string       `json:"device,omitempty"`
+	From     windows.Tick `json:"from"`
+	To       windows.Tick `json:"to"`
+	Count    int64        `json:"count,omitempty"`
+	Sender   string       `json:"sender,omitempty"`
 }
 
 // Encode returns the record for some marks. origin must tell the writer's commits apart, because the
 // reader deletes each key that it has handled.
 func Encode(origin string, list []Mark) (key string, value []byte) {
-	value, err := json.Marshal(record{formatVersion, list})
+	r := record{Version: formatVersion}
+	for _, m := range list {
+		r.Marks = append(r.Marks, storedMark{
+			Pipeline: m.Pipeline, Device: m.Device, From: m.Events.First(), To: m.Events.Last(), Count: m.Count, Sender: m.Sender,
+		})
+	}
+
+	value, err := json.Marshal(r)
 	if err != nil {
 		panic(err) // a struct of strings and integers
 	}
@@ -53,10 +69,14 @@ func Decode(value []byte) ([]Mark, error) {
 	if r.Version != formatVersion {
 		return nil, fmt.Errorf("a record about late readings has the unknown version %d; upgrade this node", r.Version)
 	}
+
+	var list []Mark
 	for _, m := range r.Marks {
-		if m.From < windows.MinTick || m.From > m.To || m.To > windows.MaxTick {
+		events := windows.Between(m.From, m.To)
+		if events.IsEmpty() || !windows.AllTime().Covers(events) {
 			return nil, fmt.Errorf("a record about late readings of the pipeline %.80q has an invalid range of time", m.Pipeline)
 		}
+		list = append(list, Mark{Pipeline: m.Pipeline, Device: m.Device, Events: events, Count: m.Count, Sender: m.Sender})
 	}
-	return r.Marks, nil
+	return list, nil
 }

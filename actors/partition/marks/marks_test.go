@@ -12,7 +12,7 @@ import (
 const stored = `{"version":1,"marks":[{"pipeline":"p","device":"d","from":1,"to":2,"count":3,"sender":"d"}]}`
 
 func TestTheBytesOfARecord(t *testing.T) {
-	list := []Mark{{"p", "d", 1, 2, 3, "d"}}
+	list := []Mark{{Pipeline: "p", Device: "d", Events: windows.Between(1, 2), Count: 3, Sender: "d"}}
 	key, value := Encode("one", list)
 	if other, _ := Encode("two", list); string(value) != stored || key == other || !strings.HasPrefix(key, KeyPrefix) {
 		t.Errorf("got %s with the keys %s and %s", value, key, other)
@@ -27,16 +27,19 @@ func TestTheBytesOfARecord(t *testing.T) {
 func TestAFullSetBecomesCoarser(t *testing.T) {
 	var s Set
 	for i := range MaxMarks + 10 {
-		s.Add(Mark{Pipeline: "p", Device: fmt.Sprint(i), From: windows.Tick(i), To: windows.Tick(i), Count: 1})
+		s.Add(Mark{Pipeline: "p", Device: fmt.Sprint(i), Events: windows.Instant(windows.Tick(i)), Count: 1})
 	}
-	s.Add(Mark{Pipeline: "p", Device: "0", From: 7, To: 9, Count: 1})
+	s.Add(Mark{Pipeline: "p", Device: "0", Events: windows.Between(7, 9), Count: 1})
 	list := s.Take()
-	want := []Mark{{"p", "0", 0, 9, 2, ""}, {"p", "", MaxMarks, MaxMarks + 9, 10, ""}}
+	want := []Mark{
+		{Pipeline: "p", Device: "0", Events: windows.Between(0, 9), Count: 2},
+		{Pipeline: "p", Events: windows.Between(MaxMarks, MaxMarks+9), Count: 10},
+	}
 	if got := append(list[:1], list[MaxMarks:]...); !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
-	s.Add(Mark{Pipeline: "p", Device: "\xff"})
-	if got := s.Take(); !slices.Equal(got, []Mark{{Pipeline: "p"}}) {
+	s.Add(Mark{Pipeline: "p", Device: "\xff", Events: windows.Instant(0)})
+	if got := s.Take(); !slices.Equal(got, []Mark{{Pipeline: "p", Events: windows.Instant(0)}}) {
 		t.Errorf("a binary key gives %v, want a mark for all devices", got)
 	}
 }

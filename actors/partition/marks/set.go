@@ -27,20 +27,25 @@ type subject struct{ pipeline, device, sender string }
 
 // Add adds a mark. It copies the device and the sender, which may point into a record.
 func (s *Set) Add(m Mark) {
-	m.From = min(max(m.From, windows.MinTick), windows.MaxTick)
-	m.To = min(max(m.To, m.From), windows.MaxTick)
+	// Decode accepts only valid times, and at least one.
+	first := min(max(m.Events.First(), windows.MinTick), windows.MaxTick)
+	last := min(max(m.Events.Last(), first), windows.MaxTick)
+	m.Events = windows.Between(first, last)
+
 	m.Device, m.Sender = storable(m.Device), storable(m.Sender)
 	at, found := s.places[subject{m.Pipeline, m.Device, m.Sender}]
 	if !found && len(s.list) >= MaxMarks {
 		m.Device, m.Sender = "", ""
 		at, found = s.places[subject{pipeline: m.Pipeline}]
 	}
+
 	if found {
 		merged := &s.list[at]
-		merged.From, merged.To = min(merged.From, m.From), max(merged.To, m.To)
+		merged.Events = merged.Events.Join(m.Events)
 		merged.Count += m.Count
 		return
 	}
+
 	if s.places == nil {
 		s.places = map[subject]int{}
 	}

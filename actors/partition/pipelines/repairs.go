@@ -39,14 +39,14 @@ func (p *pipeline) markLate(r *partition.Record, event, ts windows.Tick) {
 	if p.core.suppressed || p.filtersOut(event) || p.rejectTooOld(r, event) {
 		return
 	}
-	m := marks.Mark{Device: p.deviceOf(), From: event, To: event}
+	m := marks.Mark{Device: p.deviceOf(), Events: windows.Instant(event)}
 	if !p.mutesLetter(r, partition.ReasonLate) {
 		m.Count, m.Sender = 1, partition.Text(r.Key)
 		p.noteRecord(remark.Event{Kind: remark.LeftToRepair, Text: "the record was left to a repair", Value: windows.DatetimeOf(event), Span: ts - event})
 	}
 	p.mark(m)
 	if d := p.duty; d != nil && d.FollowsAdjusting && ts <= d.After {
-		p.mark(marks.Mark{Device: m.Device, From: event, To: d.After}) // the earlier run has counted it in a later window
+		p.mark(marks.Mark{Device: m.Device, Events: windows.Between(event, d.After)}) // the earlier run has counted it in a later window
 	}
 }
 
@@ -100,7 +100,7 @@ func (p *pipeline) timeBeforeDedup(arrival windows.Tick) (event windows.Tick, kn
 // edit has raised the delay.
 func (p *pipeline) markOrphan(ts windows.Tick) {
 	if d := p.duty; d != nil && ts <= d.After && d.Alone && p.def.Repair > 0 && !p.core.suppressed {
-		p.mark(marks.Mark{Device: p.deviceOf(), From: ts, To: ts})
+		p.mark(marks.Mark{Device: p.deviceOf(), Events: windows.Instant(ts)})
 	}
 }
 
@@ -113,7 +113,7 @@ func (p *pipeline) markRows(from, to windows.Tick) {
 	if _, sieves := p.query.Operator.(sql.Deduplicate); sieves { // such a row has the time of the floor
 		to += p.def.Late + p.lead()
 	}
-	p.mark(marks.Mark{From: from - 1, To: to}) // a window need not include its end
+	p.mark(marks.Mark{Events: windows.Between(from-1, to)}) // a window need not include its end
 }
 
 func (p *pipeline) mark(m marks.Mark) {
@@ -130,7 +130,7 @@ func (c *Core) MarkStarts(now windows.Tick, missed func(before int64, since wind
 			continue
 		}
 		if from := now - p.def.Late; missed(p.from, from-p.lookback) {
-			p.mark(marks.Mark{From: from, To: now})
+			p.mark(marks.Mark{Events: windows.Between(from, now)})
 		}
 	}
 }
@@ -140,7 +140,7 @@ func (c *Core) MarkStarts(now windows.Tick, missed func(before int64, since wind
 func (p *pipeline) markDropped(next []*pipeline) {
 	restarts := func(n *pipeline) bool { return n.def.Name == p.def.Name && n.def.Repair > 0 && n.fresh && !n.laned }
 	if w := p.timeline.Watermark(nil); w != windows.Unset && p.holds() && slices.ContainsFunc(next, restarts) {
-		p.mark(marks.Mark{From: w, To: max(p.timeline.Newest(), p.timeline.Arrival())})
+		p.mark(marks.Mark{Events: windows.Between(w, max(p.timeline.Newest(), p.timeline.Arrival()))})
 	}
 }
 

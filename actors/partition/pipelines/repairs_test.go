@@ -61,7 +61,7 @@ func TestLateReadingsAreMarkedAndChangeNoLiveRow(t *testing.T) {
 				if strings.Contains(from, "site") {
 					e.device = ""
 				}
-				if !slices.ContainsFunc(marked, func(m marks.Mark) bool { return m.Device == e.device && m.From <= e.t && e.t <= m.To }) {
+				if !slices.ContainsFunc(marked, func(m marks.Mark) bool { return m.Device == e.device && m.Events.Has(e.t) }) {
 					t.Fatalf("%s, %+v: no mark has %+v", from, f, e)
 				}
 			}
@@ -128,7 +128,7 @@ func (g *markingRig) want(t *testing.T, want ...string) {
 	g.tickChains(afterMidnight(100_000))
 	got, marked := splitMarks(t, g.outputs)
 	for _, m := range marked {
-		got = append(got, fmt.Sprintf("mark %s/%s %d..%d x%d", m.Pipeline, m.Device, (m.From-afterMidnight(0))/windows.Second, (m.To-afterMidnight(0))/windows.Second, m.Count))
+		got = append(got, fmt.Sprintf("mark %s/%s %d..%d x%d", m.Pipeline, m.Device, (m.Events.First()-afterMidnight(0))/windows.Second, (m.Events.Last()-afterMidnight(0))/windows.Second, m.Count))
 	}
 	slices.Sort(got)
 	slices.Sort(want)

@@ -61,7 +61,7 @@ func (ed *Editor) absenceOf(c *pending) (unwritten []marks.Mark, warnings []stri
 
 		// The setting repair limits how far back a mark may reach.
 		from = min(max(from, now-d.Repair), now)
-		unwritten = append(unwritten, marks.Mark{Pipeline: d.Name, From: from, To: now})
+		unwritten = append(unwritten, marks.Mark{Pipeline: d.Name, Events: windows.Between(from, now)})
 	}
 
 	return unwritten, []string{fmt.Sprintf(`the pipeline %s was deleted for a while, so its older rows can lack the records that arrived meanwhile; `+

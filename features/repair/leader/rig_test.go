@@ -180,7 +180,7 @@ func (r *rig) markLate(name, deviceID string, end int) {
 	r.t.Helper()
 	at := hour(end) - windows.Minute
 	r.marked++
-	r.store(marks.Encode(strconv.Itoa(r.marked), []marks.Mark{{Pipeline: name, Device: deviceID, From: at, To: at}}))
+	r.store(marks.Encode(strconv.Itoa(r.marked), []marks.Mark{{Pipeline: name, Device: deviceID, Events: windows.Instant(at)}}))
 }
 
 // expectKeys checks which keys of a topic have a value.

@@ -85,7 +85,7 @@ func (l *Ledger) Follow(plan Plan, edition uint32) {
 func (l *Ledger) Mark(plan Plan, list []marks.Mark, now time.Time) {
 	var entries []Entry
 	for _, m := range list {
-		e := Entry{Ends: plan.Affected(windows.Between(m.From, m.To))}
+		e := Entry{Ends: plan.Affected(m.Events)}
 		if storable(m.Device) {
 			e.Device = m.Device
 		}
@@ -145,7 +145,7 @@ func (l *Ledger) Abandon(list []marks.Mark, reason reasons.Reason, now time.Time
 		abandoned = append(abandoned, e.Ends)
 	}
 	for _, m := range list { // without a plan, only the last known reach says which windows a mark affects
-		abandoned = append(abandoned, windows.Between(m.From, m.To).Widen(0, l.Reach))
+		abandoned = append(abandoned, m.Events.Widen(0, l.Reach))
 	}
 	if l.Rest != nil {
 		abandoned = append(abandoned, windows.Between(l.Rest.Left.After, l.Rest.Left.Last()))

@@ -41,7 +41,7 @@ func ledgerWith(list ...marks.Mark) *Ledger {
 }
 
 func late(id string, from, to windows.Tick) marks.Mark {
-	return marks.Mark{Device: id, Sender: id, From: from, To: to}
+	return marks.Mark{Device: id, Sender: id, Events: windows.Between(from, to)}
 }
 
 func request(t *testing.T, l *Ledger, id string, from, to windows.Tick) *Request {
@@ -103,7 +103,7 @@ func TestEachMarkIsCoveredByALaterPieceOfClosedWindows(t *testing.T) {
 			default:
 				l.Finish(hourly, p, 0, now)
 				owed = slices.DeleteFunc(owed, func(m marks.Mark) bool {
-					end := hourly.NextEnd(m.From - 1)
+					end := hourly.NextEnd(m.Events.First() - 1)
 					return p.Ends.First() <= end && end <= p.Ends.Last() && (p.Devices == nil || slices.Contains(p.Devices, m.Device))
 				})
 			}
@@ -343,7 +343,7 @@ func TestARequestCoversTheTimeSinceThePreviousEnd(t *testing.T) {
 
 func TestAReportAsksForARereadUntilAllItsWindowsAreRepaired(t *testing.T) {
 	l := ledgerWith()
-	l.NoteOutdated(hourly, Piece{Ends: windows.Between(hour, day)}, []Entry{{Device: "a", Ends: windows.Between(hour, 3*hour)}, {Device: "b", Ends: windows.Between(hour, hour)}})
+	l.NoteOutdated(hourly, Piece{Ends: windows.Between(hour, day)}, []Entry{{Device: "a", Ends: windows.Between(hour, 3*hour)}, {Device: "b", Ends: windows.Instant(hour)}})
 	l.report(Report{Reason: reasons.Reason{Code: reasons.NeedsReread}, Ends: windows.Between(hour, 3*hour), At: present})
 	l.report(Report{Reason: reasons.Reason{Code: reasons.LostInGap}, Ends: windows.Instant(hour), At: present})
 	for _, p := range []Piece{
@@ -351,7 +351,7 @@ func TestAReportAsksForARereadUntilAllItsWindowsAreRepaired(t *testing.T) {
 		{Ends: windows.Between(2*hour, 2*hour)},
 		{Ends: windows.Between(3*hour, day)},
 		{Ends: windows.Between(hour, day), Devices: []string{"b", "c"}},
-		{Ends: windows.Between(hour, hour), Devices: []string{"a"}},
+		{Ends: windows.Instant(hour), Devices: []string{"a"}},
 	} {
 		if len(l.Result.Kept) != 2 {
 			t.Fatalf("before %+v, the reports are %v", p, l.Result.Kept)
