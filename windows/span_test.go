@@ -114,7 +114,6 @@ func TestSpansAgreeWithModel(t *testing.T) {
 		c.wantSet("With", set.With(others...), inSet|inOthers)
 		c.wantSet("Without", set.Without(others...), inSet&^inOthers)
 		c.wantSet("Within", set.Within(one), inSet&inOne)
-		c.wantTimes("Extent", set.Extent(), inSet.filled())
 		c.wantEqual("Overlaps", set.Overlaps(one), inSet&inOne != 0)
 
 		c.wantSet("the set afterwards", set, inSet)

@@ -64,14 +64,6 @@ func (set Spans) Has(t Tick) bool { return set.Overlaps(Instant(t)) }
 // Overlaps reports whether the set has any time of a span.
 func (set Spans) Overlaps(s Span) bool { return len(set.overlapping(s)) > 0 }
 
-// Extent returns the shortest span that covers the set.
-func (set Spans) Extent() Span {
-	if len(set) == 0 {
-		return Span{}
-	}
-	return set[0].Join(set[len(set)-1])
-}
-
 // overlapping returns the spans of the set that overlap s.
 func (set Spans) overlapping(s Span) Spans {
 	if s.IsEmpty() {
