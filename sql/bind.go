@@ -92,8 +92,8 @@ func (b *binder) fail(err error) syntax.Expr {
 
 // warnOnce adds a warning, unless the script has it already.
 func (b *binder) warnOnce(at syntax.Pos, text string) {
-	if !slices.ContainsFunc(b.warnings, func(w syntax.Warning) bool { return w.Msg == text }) {
-		b.warnings = append(b.warnings, syntax.Warning{Pos: at, Msg: text})
+	if !slices.ContainsFunc(b.warnings, func(w syntax.Warning) bool { return w.Message == text }) {
+		b.warnings = append(b.warnings, syntax.WarningAt(at, text))
 	}
 }
 

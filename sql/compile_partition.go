@@ -53,7 +53,7 @@ func (u *compilation) withoutMissingKeys(q, inner *syntax.Select, st *step) *syn
 			return false
 		}
 		u.usesNew(idlePartitionKey)
-		u.warnings = append(u.warnings, syntax.Warning{Pos: r.Pos, Msg: "the step " + syntax.Clip(st.name) + " has no column " + syntax.Clip(r.Path[0]) + ", so this PARTITION BY key has no effect"})
+		u.warnings = append(u.warnings, syntax.WarningAt(r.Pos, "the step "+syntax.Clip(st.name)+" has no column "+syntax.Clip(r.Path[0])+", so this PARTITION BY key has no effect"))
 		return true
 	}
 	c, from := *q, *q.From

@@ -45,7 +45,7 @@ func (u *compilation) newCompiler(s *syntax.Select, checking bool) *compiler {
 
 // warn notes something that is legal and probably not meant.
 func (c *compiler) warn(at syntax.Pos, text string) {
-	c.addWarning(syntax.Warning{Pos: at, Msg: text})
+	c.addWarning(syntax.WarningAt(at, text))
 }
 
 // addWarning adds a warning, unless the query has it already.

@@ -99,8 +99,8 @@ func (c *compiler) userFunction(x *syntax.Call) (*UserFunction, error) {
 		return nil, syntax.ErrorOf(errkind.NotSupported, x.Pos, "",
 			"the function %s is not defined%s; add its JavaScript file to the pipeline with functions: {%s: %[3]s.js} "+
 				"(Azure Machine Learning and WebAssembly functions are not supported)", syntax.Clip(x.Name), spelling.DidYouMean(name, names), syntax.Clip(name))
-	case !slices.ContainsFunc(c.warnings, func(w syntax.Warning) bool { return w.Msg == assumedFunction(f) }):
-		c.warnings = append(c.warnings, syntax.Warning{Pos: x.Pos, Msg: assumedFunction(f)})
+	case !slices.ContainsFunc(c.warnings, func(w syntax.Warning) bool { return w.Message == assumedFunction(f) }):
+		c.warnings = append(c.warnings, syntax.WarningAt(x.Pos, assumedFunction(f)))
 	}
 	c.usesNew("user functions")
 	if c.functionHashes[f.Name] == "" {

@@ -47,7 +47,7 @@ func TestABareScriptAssumesItsFunctions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if w := queries[0].Warnings; len(w) != 2 || !strings.Contains(w[0].Msg, "udf.f exists") || !strings.Contains(w[1].Msg, "uda.g exists") {
+	if w := queries[0].Warnings; len(w) != 2 || !strings.Contains(w[0].Message, "udf.f exists") || !strings.Contains(w[1].Message, "uda.g exists") {
 		t.Errorf("the warnings are %v", w)
 	}
 }

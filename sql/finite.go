@@ -224,8 +224,8 @@ func (u *compilation) warnOfTimelessRows(q *Query) {
 	}
 	for _, in := range q.Nodes() {
 		if in.Total && len(in.Keys) > 0 {
-			u.warnings = append(u.warnings, syntax.Warning{Pos: in.SourcePos, Msg: "the rows of a step with SELECT DISTINCT, or with GROUP BY and no window, all have the time at which the range ends, " +
-				"so a later window or analytic function sees one instant; to keep the times, group the step by its columns and System.Timestamp()"})
+			u.warnings = append(u.warnings, syntax.WarningAt(in.SourcePos, "the rows of a step with SELECT DISTINCT, or with GROUP BY and no window, all have the time at which the range ends, "+
+				"so a later window or analytic function sees one instant; to keep the times, group the step by its columns and System.Timestamp()"))
 		}
 	}
 }

@@ -104,7 +104,7 @@ func (l *joinLowering) checkKeyTypes(c *compiler) {
 			continue
 		}
 		if a != b && a != anyKind && b != anyKind && (numberKind(a) == anyKind || numberKind(b) == anyKind) {
-			l.warnings = append(l.warnings, syntax.Warning{Pos: at, Msg: "the join keys have the types " + a.String() + " and " + b.String() + ", so they are never equal; CAST one key to the type of the other"})
+			l.warnings = append(l.warnings, syntax.WarningAt(at, "the join keys have the types "+a.String()+" and "+b.String()+", so they are never equal; CAST one key to the type of the other"))
 		}
 	}
 }

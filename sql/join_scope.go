@@ -249,8 +249,8 @@ func (s *joinScope) column(x *syntax.ColumnRef) syntax.Expr {
 		choices = append(choices, &syntax.ColumnRef{Pos: x.Pos, Path: append([]string{source.name}, x.Path...)})
 	}
 	if len(choices) > 1 {
-		s.warnings = append(s.warnings, syntax.Warning{Pos: x.Pos, Msg: "the column " + syntax.Clip(syntax.PathText(x.Path)) +
-			" can come from several sources of the JOIN, and the first value that is not NULL counts; name the source, as in " + syntax.Clip(syntax.PrintExpr(choices[0]))})
+		s.warnings = append(s.warnings, syntax.WarningAt(x.Pos, "the column "+syntax.Clip(syntax.PathText(x.Path))+
+			" can come from several sources of the JOIN, and the first value that is not NULL counts; name the source, as in "+syntax.Clip(syntax.PrintExpr(choices[0]))))
 	}
 	return firstOfAll(choices...)
 }

@@ -54,8 +54,8 @@ func (u *compilation) passesTime(q *syntax.Select, st *step) bool {
 		return wanted && u.follows(windows.Rules6, "an actor gets the time of measurement as row.$time")
 	}
 	if !strings.Contains(st.columns(), syntax.MeasuredText) && !slices.ContainsFunc(st.queries, followsActor) {
-		u.warnings = append(u.warnings, syntax.Warning{Pos: q.Pos, Msg: "row.$time is undefined in the actor " + syntax.Clip(q.Actor) +
-			", because the step before the actor does not select $time; add that column, as in SELECT *, $time"})
+		u.warnings = append(u.warnings, syntax.WarningAt(q.Pos, "row.$time is undefined in the actor "+syntax.Clip(q.Actor)+
+			", because the step before the actor does not select $time; add that column, as in SELECT *, $time"))
 	}
 	return false
 }

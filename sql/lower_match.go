@@ -212,8 +212,8 @@ func (l *matchLowering) register(typed syntax.Expr, kind RegisterKind, argument 
 		}
 		l.plan.Variables[l.defining].Remembers = true
 		if variable != AnyVariable && variable != l.defining && !l.plan.precedes(variable, l.defining) {
-			l.warnings = append(l.warnings, syntax.Warning{Pos: at, Msg: fmt.Sprintf("%s sees no rows, because %s never comes before %s in PATTERN; move the comparison into the condition of the later variable",
-				text, syntax.Clip(l.plan.Variables[variable].Name), syntax.Clip(l.plan.Variables[l.defining].Name))})
+			l.warnings = append(l.warnings, syntax.WarningAt(at, fmt.Sprintf("%s sees no rows, because %s never comes before %s in PATTERN; move the comparison into the condition of the later variable",
+				text, syntax.Clip(l.plan.Variables[variable].Name), syntax.Clip(l.plan.Variables[l.defining].Name))))
 		}
 	}
 	if len(syntax.ColumnPath(typed)) > 0 && variable == AnyVariable {
@@ -274,7 +274,7 @@ func (l *matchLowering) column(x *syntax.ColumnRef) (syntax.Expr, int) {
 		case variable != AnyVariable, l.query.From.IsCalled(path[0]):
 			path = l.afterAlias(path)
 		case !isTwin(path):
-			l.warnings = append(l.warnings, syntax.Warning{Pos: x.Pos, Msg: syntax.Clip(path[0]) + " is not a variable of PATTERN, so it is read as a column; correct the name, or write a variable before it"})
+			l.warnings = append(l.warnings, syntax.WarningAt(x.Pos, syntax.Clip(path[0])+" is not a variable of PATTERN, so it is read as a column; correct the name, or write a variable before it"))
 		}
 	}
 	return &syntax.ColumnRef{Pos: x.Pos, Path: path, Own: true}, variable

@@ -103,7 +103,7 @@ func TestAConditionThatReadsALaterVariableGetsAWarning(t *testing.T) {
 		for _, n := range compileMatch(t, matching("MEASURES A.v AS v PATTERN ("+pattern+") DEFINE A AS A.v < B.v")).Nodes() {
 			warnings = append(warnings, n.Warnings...)
 		}
-		if slices.ContainsFunc(warnings, func(w syntax.Warning) bool { return strings.Contains(w.Msg, "B never comes before A") }) != warns {
+		if slices.ContainsFunc(warnings, func(w syntax.Warning) bool { return strings.Contains(w.Message, "B never comes before A") }) != warns {
 			t.Errorf("%s: %v", pattern, warnings)
 		}
 	}

@@ -42,7 +42,7 @@ func KeyWarnings(queries []*Query, table func(name string) *Table) (warnings []s
 				}
 				t := table(a.table.name)
 				for _, k := range a.keys {
-					if w := (syntax.Warning{Pos: k.pos, Msg: k.mismatch(a.table.name, t)}); w.Msg != "" && !slices.Contains(warnings, w) {
+					if w := syntax.WarningAt(k.pos, k.mismatch(a.table.name, t)); w.Message != "" && !slices.Contains(warnings, w) {
 						warnings = append(warnings, w)
 					}
 				}

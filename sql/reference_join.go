@@ -169,7 +169,7 @@ func (u *compilation) assumeReferences(s *syntax.Script) {
 		for _, r := range roots {
 			if name := strings.ToLower(r.Name); !u.references[name] {
 				u.references[name] = true
-				u.warnings = append(u.warnings, syntax.Warning{Pos: r.Pos, Msg: "assuming that " + syntax.Clip(r.Name) + " is reference data, because its join has no DATEDIFF; to run the script, list " + syntax.Clip(r.Name) + " under references"})
+				u.warnings = append(u.warnings, syntax.WarningAt(r.Pos, "assuming that "+syntax.Clip(r.Name)+" is reference data, because its join has no DATEDIFF; to run the script, list "+syntax.Clip(r.Name)+" under references"))
 			}
 		}
 	}

@@ -103,7 +103,7 @@ func (t *Table) unreadableShapes(at int, x *Expr, forms shapeForms) (u unreadabl
 func ReferenceWarnings(queries []*Query, table func(name string) *Table) []syntax.Warning {
 	warnings := KeyWarnings(queries, table)
 	for _, f := range ShapeFaults(queries, table) {
-		warnings = append(warnings, syntax.Warning{Pos: f.Pos, Msg: f.Message(true)})
+		warnings = append(warnings, syntax.WarningAt(f.Pos, f.Message(true)))
 	}
 	return warnings
 }

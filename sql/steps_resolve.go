@@ -99,7 +99,7 @@ func (u *compilation) markHidden(q *syntax.Select) {
 			return x, nil
 		})
 		if item.Hidden && !u.legacy() {
-			u.warnings = append(u.warnings, syntax.Warning{Pos: item.Pos, Msg: "the column " + syntax.Clip(item.Alias) + " of * comes first and hides this expression; to replace that column, write the expression before *"})
+			u.warnings = append(u.warnings, syntax.WarningAt(item.Pos, "the column "+syntax.Clip(item.Alias)+" of * comes first and hides this expression; to replace that column, write the expression before *"))
 		}
 	}
 }

@@ -65,11 +65,9 @@ func (c *compiler) hintAtTwin(x *syntax.ColumnRef, f field) {
 	}
 	text = syntax.ClipTo(text, 80)
 
-	c.addWarning(syntax.Warning{
-		Pos:             x.Pos,
-		Msg:             text + " reads the message's payload, not the device twin; write $twin." + text + " for the twin, or payload." + text + " if you mean the payload",
-		SuggestsTwinTag: isTag,
-	})
+	w := syntax.WarningAt(x.Pos, text+" reads the message's payload, not the device twin; write $twin."+text+" for the twin, or payload."+text+" if you mean the payload")
+	w.SuggestsTwinTag = isTag
+	c.addWarning(w)
 }
 
 // ReadsTwin reports whether the query itself has a $twin column.

@@ -69,7 +69,7 @@ func TestPayloadFieldsNamedLikeTheTwinGetAHint(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := queries[0].Warnings; want == "" && len(got) > 0 || want != "" && (len(got) != 1 || !strings.Contains(got[0].Msg, want)) {
+		if got := queries[0].Warnings; want == "" && len(got) > 0 || want != "" && (len(got) != 1 || !strings.Contains(got[0].Message, want)) {
 			t.Errorf("%s: warnings %v, want %q", text, got, want)
 		}
 	}

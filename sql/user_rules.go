@@ -47,8 +47,8 @@ func (c *compiler) warnAboutCode(at syntax.Pos, f *UserFunction) {
 	if f.Actor {
 		remedy = "to keep a value, put it into self.state"
 	}
-	c.warnings = append(c.warnings, syntax.Warning{Pos: at, Msg: f.String() + " changes the global variable " + syntax.Clip(name) + " in line " + decimal(line) +
-		" of its code, but each call starts with fresh globals; " + remedy})
+	c.warnings = append(c.warnings, syntax.WarningAt(at, f.String()+" changes the global variable "+syntax.Clip(name)+" in line "+decimal(line)+
+		" of its code, but each call starts with fresh globals; "+remedy))
 }
 
 // needsModule is false for code that tests for a module. A bundled library does so, and would

@@ -102,7 +102,7 @@ func (o *Outcome) Warnings() []string {
 		table, _ := sql.NewTable(string(r.Rows))
 		return table
 	}) {
-		warnings = append(warnings, pipeline.Warning{Line: w.Line, Column: w.Column, Message: w.Msg}.String())
+		warnings = append(warnings, w.String())
 	}
 	return warnings
 }

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/gemello/gemello/internal/plural"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/windows/errkind"
 )
 
@@ -36,15 +37,12 @@ func (e *Error) Error() string {
 }
 
 // Warning describes something in a script that is valid but probably a mistake.
-type Warning struct {
-	Pos
-	Msg string
-	// SuggestsTwinTag marks the warning that tags.NAME reads the payload and not the twin.
-	SuggestsTwinTag bool
-}
+type Warning = warning.Positioned
 
-// String formats the warning as Error formats an error.
-func (w Warning) String() string { return ErrorAt(w.Pos, "", "%s", w.Msg).Error() }
+// WarningAt returns a warning about a place in a script.
+func WarningAt(p Pos, message string) Warning {
+	return Warning{Kind: warning.QueryKind, Line: p.Line, Column: p.Column, Message: message}
+}
 
 // ErrorAt returns an error of the kind [errkind.Other], which the PostgreSQL port reports as a syntax error.
 func ErrorAt(p Pos, expected, format string, args ...any) *Error {

@@ -28,7 +28,7 @@ func powerWarnings(tokens []Token) (list []Warning) {
 		exponent := right.Kind == TokenNumber && (len(right.Text) == 1 && right.Text >= "2" || strings.Contains(right.Text, "."))
 		names := strings.ToLower(left.Text + " " + right.Text)
 		if (base || exponent) && !slices.ContainsFunc([]string{"flag", "mask", "bits"}, func(s string) bool { return strings.Contains(names, s) }) {
-			list = append(list, Warning{Pos: tokens[i].Pos, Msg: "^ is bitwise XOR, so 10 ^ 2 is 8; for a power, write POWER(x, y)"})
+			list = append(list, WarningAt(tokens[i].Pos, "^ is bitwise XOR, so 10 ^ 2 is 8; for a power, write POWER(x, y)"))
 		}
 	}
 	return list
@@ -84,7 +84,7 @@ func (p *parser) warnOfAssignments(q *Select, labels bool) {
 
 func (p *parser) warn(at Pos, text string) {
 	if len(p.Warnings) < maxErrors && !p.postgres {
-		p.Warnings = append(p.Warnings, Warning{Pos: at, Msg: text})
+		p.Warnings = append(p.Warnings, WarningAt(at, text))
 	}
 }
 

@@ -20,7 +20,7 @@ func Warnings(d *Definition, queries []*sql.Query) (list []spec.Warning) {
 			for _, w := range q.Warnings {
 				if !seen[w] {
 					seen[w] = true
-					list = append(list, spec.Warning{Kind: spec.QueryWarning, Line: w.Line, Column: w.Column, Message: w.Msg})
+					list = append(list, w)
 				}
 			}
 		}

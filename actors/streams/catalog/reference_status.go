@@ -90,11 +90,8 @@ func (cat *Catalog) ReferenceWarnings(name string) []pipeline.Warning {
 
 // KeyWarnings returns warnings about the join keys and shapes that match nothing in a definition's
 // reference data.
-func (cat *Catalog) KeyWarnings(d *pipelines.Definition, queries []*sql.Query) (list []pipeline.Warning) {
-	for _, w := range sql.ReferenceWarnings(queries, cat.tablesOf(d)) {
-		list = append(list, pipeline.Warning{Kind: pipeline.QueryWarning, Line: w.Line, Column: w.Column, Message: w.Msg})
-	}
-	return list
+func (cat *Catalog) KeyWarnings(d *pipelines.Definition, queries []*sql.Query) []pipeline.Warning {
+	return sql.ReferenceWarnings(queries, cat.tablesOf(d))
 }
 
 // tablesOf returns the function that loads a definition's reference data by name: the rows that the

@@ -39,8 +39,8 @@ func Warnings(rule alarm.Rule, sample *fields.Sample) []string {
 		}
 		var marked []syntax.Pos
 		for _, w := range x.Query.Warnings {
-			add(x, w.Msg)
-			marked = append(marked, w.Pos)
+			add(x, w.Message)
+			marked = append(marked, syntax.Pos{Line: w.Line, Column: w.Column})
 		}
 		for _, w := range fields.Unknown(x.text, []*sql.Query{x.Query}, map[string]*fields.Sample{Source(rule): sample}) {
 			field := strings.ToLower(w.Field)

@@ -217,7 +217,7 @@ func (t *Type) compile(text string, role sql.Role, path []string) (*sql.Expressi
 		return nil, &definition.Error{Path: path, Err: err}
 	}
 	for _, w := range x.Query.Warnings {
-		t.Warnings = append(t.Warnings, definition.Invalid(path, "%s", w.Msg).Error())
+		t.Warnings = append(t.Warnings, definition.Invalid(path, "%s", w.Message).Error())
 	}
 	return x, nil
 }
