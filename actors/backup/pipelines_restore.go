@@ -50,7 +50,8 @@ func (p *RestorePlan) CheckSources(ctx context.Context, log *eventlog.Log) error
 
 	topics, err := log.Topics(ctx, names...)
 	if err != nil {
-		return nil // this is no denial, and Restore reports other errors
+		// The failed request can hide a denial, which would stop the restore halfway.
+		return fmt.Errorf("cannot check where the pipelines continue, so nothing was written; try again: %w", err)
 	}
 
 	var denied []string
