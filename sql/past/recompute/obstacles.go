@@ -119,7 +119,11 @@ func merge(list []obstacle, o obstacle, grid *windows.Window) []obstacle {
 
 	known := &list[at]
 	known.ends = known.ends.Join(o.ends)
-	known.readable = known.readable.Join(o.readable)
+
+	// Join would skip an empty span, but mayBeCountedIn uses each bound by itself.
+	known.readable.After = min(known.readable.After, o.readable.After)
+	known.readable.Until = max(known.readable.Until, o.readable.Until)
+
 	if known.device != o.device {
 		known.device = ""
 	}
