@@ -54,7 +54,7 @@ func (ed *Editor) deletedUpTo(ctx context.Context, topic string, offsets []int64
 		quiet := size(p) < size(fullest)/2
 		switch {
 		case empty:
-			// No record is left, so only the retention gives a bound.
+			// No record is left, so the retention is taken as the bound. That misses a deletion by size or by hand.
 			bound = expired
 		case quiet && expiresByAge:
 			// The time between the retention's limit and the oldest record was a pause, and not a loss.

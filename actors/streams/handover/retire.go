@@ -41,9 +41,9 @@ func (st *Steerer) retire(ctx context.Context, course *settings.Course, name str
 	return true, nil
 }
 
-// dropReplacedRun removes a run that was edited again before its own switch time, and so has no rows to
-// write. Such a run would otherwise count against the limit on previous runs in package change, for as long as
-// the oldest run goes on.
+// dropReplacedRun removes the last previous run if it was edited again while it waited because of expired
+// input. Such a run has no rows to write, but would count against the limit on previous runs in package change
+// for as long as the oldest run goes on.
 func dropReplacedRun(course *settings.Course) bool {
 	last := len(course.Previous) - 1
 	run := &course.Previous[last]
