@@ -44,6 +44,7 @@ func AllowDeviceNamedLikeCommand(a *cli.App, root *cobra.Command, args []string)
 	parent.RunE = func(cmd *cobra.Command, args []string) error {
 		err := show(cmd, args)
 		if client.StatusOf(err) == http.StatusNotFound && sub.ValidateArgs(nil) == nil && sub.ParseFlags(rest) == nil {
+			sub.SetContext(cmd.Context()) // cobra gives a context only to the command that it runs
 			return sub.RunE(cmd, nil)
 		}
 		if client.StatusOf(err) == http.StatusNotFound { // more likely, the argument was forgotten
