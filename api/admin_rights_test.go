@@ -32,7 +32,7 @@ func lowestLevel(method, path string) int {
 	return apitest.Administrator
 }
 
-// Package features has the same test for the routes of the features.
+// Package test/node has the same test for the routes of the features.
 func TestEveryRouteForEveryRole(t *testing.T) {
 	b := newAdminBench(t, withUsers(&apitest.MemoryUsers{}))
 	b.CheckRights(b.admin.Routes(), lowestLevel)

@@ -58,7 +58,7 @@ func TestSchemasRefuse(t *testing.T) {
 	}
 }
 
-// Package features compares the routes below /api/v1 with the document.
+// Package test/node compares the routes below /api/v1 with the document.
 func TestTheDocumentHasAllProbes(t *testing.T) {
 	b := newAdminBench(t, func(o *AdminOptions) { o.Metrics = http.NotFoundHandler() })
 	there := []string{"GET /debug/pprof/{profile}"}

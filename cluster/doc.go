@@ -1,4 +1,5 @@
-// Package cluster manages the device actors of one process. Packages actors and cluster/peers
+// Package cluster activates and stops the device actors of one process. Package actors/deviceactor
+// implements the actor itself. Packages actors and cluster/peers
 // determine which process owns a device, and deliver messages between processes.
 //
 // Main concepts:

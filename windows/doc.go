@@ -4,7 +4,7 @@
 //
 // Main types:
 //
-//   - A [Tick] is a point in time.
+//   - A [Tick] is a point in time, a [Span] is a range of time, and [Spans] is a set of such ranges.
 //   - A [Timeline] applies the rules of a [Policy] to late, out-of-order and early records, and
 //     tracks the watermark.
 //   - A [Window] divides time into slices that do not overlap. Each record updates one slice,
@@ -17,7 +17,8 @@
 //
 // Among the packages below this one, package stage is the contract of all stream
 // operators, packages hopping and keyed implement that contract for windows, and package rowstore
-// keeps the rows of operators. The other operators, such as joins, are below package sql.
+// keeps the rows of operators. The other operators, such as joins, are below package sql. Package
+// errkind classifies the errors of queries, and package reasons says why a repair keeps a row.
 //
 // Rows depend only on the sequence of calls. They do not depend on the available memory, on
 // saving and loading, on map iteration order, or on other activity in the process. A window's

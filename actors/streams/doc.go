@@ -15,8 +15,8 @@
 //
 // # Packages
 //
-// A [Runner] only runs pipelines and reports their status. The other jobs have their own packages. Each
-// of the following imports only those before it:
+// A [Runner] runs pipelines, and answers what only a running core knows, such as its status or the state of
+// its actors. The other jobs have their own packages. Each of the following imports only those before it:
 //
 //   - reach computes how far queries reach in time, and metrics publishes statistics.
 //   - catalog knows the stored definitions, their plans and their topics.

@@ -4,5 +4,6 @@
 // This package has the admin routes. Package schedule decides what to repair, and package leader does the
 // work on one node. Other parts are in other folders: the pipelines core and the history's imports write
 // the marks of actors/partition/marks, sql/past/recompute finds the rows that differ, and
-// cmd/gemello/pipelinecmd has the command.
+// cmd/gemello/pipelinecmd has the command. windows/reasons has the codes for kept rows, and
+// actors/streams/catalog says which pipelines can be repaired.
 package repair

@@ -14,5 +14,5 @@
 //   - [DeviceCAs] holds the certificate authorities that may sign device certificates.
 //   - A [Limiter] enforces the rate limits per hub, per device and per connection.
 //
-// The package holds no device state. That state belongs to package actors.
+// The package holds no device state. That state belongs to the devices core and the device actor.
 package admission

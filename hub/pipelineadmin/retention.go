@@ -143,7 +143,7 @@ func (p Pipelines) LogRetention(ctx context.Context, logger *slog.Logger, defs [
 	}
 }
 
-// SourceRetention implements streams.SourceRetention.
+// SourceRetention implements catalog.SourceRetention.
 func (p Pipelines) SourceRetention(ctx context.Context, source string) time.Duration {
 	if p.Past == nil {
 		return 0

@@ -22,7 +22,7 @@ const shortRange = 10 * time.Minute
 // # Steps
 //
 //  1. The run opens its whole range as usual, which gives it the warnings and the bounds of the parts.
-//  2. The range is divided into periods of arrival: see [spansOf]. For each period, the memo keeps the sorted
+//  2. The range is divided into periods of arrival: see [sectionsOf]. For each period, the memo keeps the sorted
 //     runs that the workers have made of the period's messages, such as partial aggregates.
 //  3. A kept period takes the place of its parts. Only the other periods are read.
 //

@@ -21,7 +21,7 @@ import (
 	"github.com/gemello/gemello/internal/edgebatch"
 )
 
-// scripted is a node whose log can stall and fail on cue, in virtual time. The tests of package actors
+// scripted is a node whose log can stall and fail on cue, in virtual time. The tests in test/node
 // run a Receiver on real nodes.
 type scripted struct {
 	Node

@@ -41,7 +41,7 @@ type Options struct {
 	Registerer prometheus.Registerer
 }
 
-// Pipelines is what the repairs need of the running pipelines. [streams.Runner] describes the methods.
+// Pipelines is what the repairs need of the pipelines. [catalog.Catalog] and [streams.Runner] have the methods.
 type Pipelines interface {
 	UsesRepairs() bool
 	EnsureRepairsTopic(ctx context.Context) error
