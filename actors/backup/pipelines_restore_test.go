@@ -15,6 +15,7 @@ func TestARestoreDoesNotBeginIfItCannotCheckTheSources(t *testing.T) {
 		t.Fatalf("a missing source is no obstacle, but got %v", err)
 	}
 
+	plan.positions["p"].TopicIDs["other"] = "02" // the client remembers its answer about the first topic
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := plan.CheckSources(ended, log); !errors.Is(err, context.Canceled) {
