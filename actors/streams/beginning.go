@@ -32,6 +32,7 @@ func (rn *Runner) FindBeginning(ctx context.Context, d *pipelines.Definition, co
 	if course.Began != nil {
 		return *course.Began, nil
 	}
+
 	b, written := &rn.beginnings, rn.Settings.Written(settings.Pipeline+d.Name)
 	b.mu.Lock()
 	known, ok := b.byName[d.Name]
@@ -39,18 +40,23 @@ func (rn *Runner) FindBeginning(ctx context.Context, d *pipelines.Definition, co
 	if ok && known.written == written {
 		return known.at, nil
 	}
+
 	cores, err := rn.CommittedCores(ctx, func(o *pipelines.Definition) bool { return o.Name == d.Name })
 	if err != nil {
 		return 0, err
 	}
+
 	began, complete := windows.MinTick, rn.CoversInputs(cores, d)
 	applied := rn.Settings.ChangedAt(settings.PipelineStart + d.Name)
 	for _, core := range cores {
 		switch entries := core.Entries(d.Name); {
 		case rn.catalog.IsShuffle(core.Topic):
+			// It has only what the sources have sent.
 		case core.Topic == rn.Topics.DeviceLog && !applied.IsZero():
+			// Over the devices, a pipeline starts when it is applied.
 			began = max(began, windows.TickOf(applied))
 		case len(entries) == 0:
+			// The core has not committed the pipeline yet, so the answer may still change.
 			complete = false
 		default:
 			missed, err := rn.lastMissed(ctx, &core, slices.MinFunc(entries, func(a, b *recovery.PipelineClock) int { return int(a.From - b.From) }).From)
@@ -60,6 +66,7 @@ func (rn *Runner) FindBeginning(ctx context.Context, d *pipelines.Definition, co
 			began = max(began, missed)
 		}
 	}
+
 	if complete {
 		b.mu.Lock()
 		defer b.mu.Unlock()

@@ -31,7 +31,8 @@ type Handover struct {
 // HandoverOf returns the switch of the newest edit in a course, or nil if there is no single switch time.
 func HandoverOf(course *settings.Course) *Handover {
 	run := &course.Current
-	if course.Switched.IsZero() || course.Deciding != 0 || run.After == nil || run.Inherits {
+	decided := !course.Switched.IsZero() && course.Deciding == 0 && run.After != nil
+	if !decided || run.Inherits {
 		return nil
 	}
 	return &Handover{*run.After, len(course.Previous) > 0}

@@ -152,7 +152,8 @@ func (rn *Runner) furthestLoss(writers []*output) (loss *pipelines.Loss) {
 			for i := 0; cp != nil && i < len(cp.Pipelines); i++ {
 				at := &cp.Pipelines[i]
 				until := windows.Tick(at.Loss.Until)
-				if at.Loss.At != 0 && slices.Contains(o.ids[:], at.ID) && (loss == nil || until > loss.Until) {
+				lostInput := at.Loss.At != 0 && slices.Contains(o.ids[:], at.ID)
+				if lostInput && (loss == nil || until > loss.Until) {
 					loss = &pipelines.Loss{At: windows.Tick(at.Loss.At), Until: until}
 				}
 			}
@@ -183,7 +184,8 @@ func (rn *Runner) committedWatermark(ctx context.Context, c *chains, o *output) 
 		return windows.Unset, nil
 	}
 	queries := o.topics.Plan
-	if o.topics.Unmergeable == nil && (o.query.Shuffles() || s.partitions > 1 && !slices.Contains(o.run.Single, s.topic)) {
+	spansPartitions := s.partitions > 1 && !slices.Contains(o.run.Single, s.topic)
+	if o.topics.Unmergeable == nil && (o.query.Shuffles() || spansPartitions) {
 		plan, queries = 1, o.topics.MergingPlan
 	}
 	width := s.partitions

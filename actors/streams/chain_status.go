@@ -252,7 +252,9 @@ func (rn *Runner) ChainsOfTrial(ctx context.Context, d *pipelines.Definition, qu
 		writer, until := rn.PipelineStatus(ctx, l.writer.def, seen), windows.MaxTick
 		for i := range writer.Partitions {
 			p := &writer.Partitions[i]
-			if idle := writer.State == "running" && p.Lag == 0 && p.Figures.OpenWindows == 0; !idle || !p.Merges && p.Figures.In > 0 {
+			idle := writer.State == "running" && p.Lag == 0 && p.Figures.OpenWindows == 0
+			hasReadSource := !p.Merges && p.Figures.In > 0
+			if !idle || hasReadSource {
 				until = min(until, p.Figures.Watermark)
 			}
 		}

@@ -74,7 +74,10 @@ func (rn *Runner) findChains(runs settings.Runs) {
 			if writer := before.former[topic]; writer != "" {
 				c.former[topic] = writer
 			}
-			if leaf.TimeColumn != "" && !leaf.FromDevices && c.writers[topic] == nil && !c.routed[topic] && o.def.Rules.OrNewest() >= windows.Rules5 {
+
+			couldFollow := leaf.TimeColumn != "" && !leaf.FromDevices && o.def.Rules.OrNewest() >= windows.Rules5
+			unwritten := c.writers[topic] == nil && !c.routed[topic]
+			if couldFollow && unwritten {
 				c.vacant[topic] = true
 			}
 			if !links.follows(o, leaf) {

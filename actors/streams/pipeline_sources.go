@@ -40,7 +40,8 @@ func (rn *Runner) SourcesOf(d *pipelines.Definition) (sources Sources, _ error) 
 	course := rn.Settings.Course(d.Name)
 	// After an edit, a source may be left to the old query alone.
 	runs := func(o pipelines.Definition) bool {
-		return o.Name == d.Name && (o.Run == course.Current.Number || course.Deciding != 0 || len(course.Previous) == 0)
+		switched := course.Deciding == 0 && len(course.Previous) > 0
+		return o.Name == d.Name && (o.Run == course.Current.Number || !switched)
 	}
 	rn.mu.Lock()
 	defer rn.mu.Unlock()

@@ -29,8 +29,11 @@ func (c *pipelinesCore) referenceNeed(cp *recovery.Checkpoint, name string) pipe
 			}
 		}
 	}
-	if course := plan.courses[name]; course != nil && course.Current.After != nil && (len(course.Previous) > 0 || !course.Current.Begun) {
-		watermark = min(watermark, max(*course.Current.After, windows.MinTick)) // the new run is still recomputing
+
+	if course := plan.courses[name]; course != nil && course.Current.After != nil {
+		if recomputing := len(course.Previous) > 0 || !course.Current.Begun; recomputing {
+			watermark = min(watermark, max(*course.Current.After, windows.MinTick))
+		}
 	}
 	for i := range plan.pipelines {
 		if d := &plan.pipelines[i]; d.Name == name {

@@ -66,7 +66,15 @@ func (rn *Runner) follows(c *pipelinesCore, p int32) uint64 {
 		return 0
 	}
 	refused := rn.refusedBy(c.source, p)
-	if c.direct(plan); len(refused) == 0 && c.Runs(plan.pipelines) || c.switched.plan != nil && c.switched.plan.sameRuns(plan) && maps.Equal(c.switched.refused, refused) {
+	c.direct(plan)
+
+	if len(refused) == 0 && c.Runs(plan.pipelines) {
+		return plan.version
+	}
+
+	// A core with suspended pipelines is up to date if its last switch had the same runs and refusals.
+	last := c.switched
+	if last.plan != nil && last.plan.sameRuns(plan) && maps.Equal(last.refused, refused) {
 		return plan.version
 	}
 	return 0

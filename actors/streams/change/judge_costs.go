@@ -15,7 +15,8 @@ import (
 // hasWindows reports whether a pipeline keeps state other than that of its actors.
 func hasWindows(plan []*sql.Query) bool {
 	keeps := func(n *sql.Query) bool {
-		return n.Window != nil || n.Dedup != nil || (n.Operator != nil && n.Actor() == nil)
+		otherOperator := n.Operator != nil && n.Actor() == nil
+		return n.Window != nil || n.Dedup != nil || otherOperator
 	}
 	return slices.ContainsFunc(plan, func(q *sql.Query) bool { return slices.ContainsFunc(q.Nodes(), keeps) })
 }

@@ -127,7 +127,8 @@ func (r *replacer) checkGrowth(ctx context.Context, growth int64) error {
 // because the new file inherits [manifest.File.Purged].
 func (r *replacer) selects(f *manifest.File, row *history.Row) bool {
 	_, listed := slices.BinarySearch(r.Devices, string(row.Key))
-	return (listed || r.Devices == nil) && r.Arrived.HasMillis(row.Time) && !r.deleted.Hides(row.Key, row.Time, f.Purged)
+	ofDevices := listed || r.Devices == nil
+	return ofDevices && r.Arrived.HasMillis(row.Time) && !r.deleted.Hides(row.Key, row.Time, f.Purged)
 }
 
 // firstChange reads the selected rows of a file until one of them changes. It then returns errChanged, with the
