@@ -19,11 +19,6 @@ func (b bounds) combine(o bounds, f func(windows.Span, windows.Span) windows.Spa
 	return b
 }
 
-// outerBounds is [windows.Span.Join], except that the bounds of a contradictory condition count too.
-func outerBounds(a, b windows.Span) windows.Span {
-	return windows.Span{After: min(a.After, b.After), Until: max(a.Until, b.Until)}
-}
-
 // Bounds returns the arrival times and the times of measurement of all records that can pass the WHERE of
 // any of some leaves of a finite query, which must not be empty. For measured, see [Options.Measured].
 func Bounds(leaves []*Query, measured bool) (arrival, measurement windows.Span) {
@@ -41,7 +36,7 @@ func Bounds(leaves []*Query, measured bool) (arrival, measurement windows.Span) 
 		if i == 0 {
 			all = b
 		}
-		all = all.combine(b, outerBounds)
+		all = all.combine(b, windows.Span.OuterBounds)
 	}
 	return all[arrivalClock], all[measuredClock]
 }
@@ -63,7 +58,7 @@ func (t *timeConditions) boundsOf(x syntax.Expr, known map[syntax.Expr]bounds) b
 		case "AND":
 			b = t.boundsOf(x.X, known).combine(t.boundsOf(x.Y, known), windows.Span.Common)
 		case "OR":
-			b = t.boundsOf(x.X, known).combine(t.boundsOf(x.Y, known), outerBounds)
+			b = t.boundsOf(x.X, known).combine(t.boundsOf(x.Y, known), windows.Span.OuterBounds)
 		case "=", "<", "<=", ">", ">=":
 			b = t.bounded(x.X, x.Op, x.Y).combine(t.bounded(x.Y, mirrored[x.Op], x.X), windows.Span.Common)
 		}

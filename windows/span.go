@@ -81,6 +81,12 @@ func (s Span) Join(other Span) Span {
 	case s.IsEmpty():
 		return other
 	}
+	return s.OuterBounds(other)
+}
+
+// OuterBounds returns the lesser After and the greater Until of two spans. It differs from [Span.Join] only in
+// that the bounds of an empty span count too, so it suits a caller that uses each bound by itself.
+func (s Span) OuterBounds(other Span) Span {
 	return Span{After: min(s.After, other.After), Until: max(s.Until, other.Until)}
 }
 

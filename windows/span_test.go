@@ -164,6 +164,7 @@ func TestSpanEdges(t *testing.T) {
 		{name: "no milliseconds", got: SpanOfMillis(0, 0), want: Span{}},
 		{name: "rounding outwards", got: SpanOfMillis(Between(-1, 0).Millis()), want: BetweenMillis(-1, 0)},
 		{name: "open bounds", got: SpanFrom(Unset, Never), want: UpTo(Never)},
+		{name: "bounds of an empty span", got: Between(5, 6).OuterBounds(Between(9, 8)), want: Between(5, 8)},
 		{name: "widening an open side", got: UpTo(0).Widen(Day, Day), want: UpTo(Day)},
 		{name: "widening too far", got: AllTime().Widen(Never, Never), want: UpTo(Never)},
 	} {

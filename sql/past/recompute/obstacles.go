@@ -121,8 +121,7 @@ func merge(list []obstacle, o obstacle, grid *windows.Window) []obstacle {
 	known.ends = known.ends.Join(o.ends)
 
 	// Join would skip an empty span, but mayBeCountedIn uses each bound by itself.
-	known.readable.After = min(known.readable.After, o.readable.After)
-	known.readable.Until = max(known.readable.Until, o.readable.Until)
+	known.readable = known.readable.OuterBounds(o.readable)
 
 	if known.device != o.device {
 		known.device = ""
