@@ -45,8 +45,13 @@ func within(from, to int64, p windows.Span) (int64, int64) {
 	if p.Covers(windows.AllTime()) {
 		return from, to
 	}
+
+	// A period that is empty within one millisecond keeps that millisecond, which ToMillis would drop. At the
+	// start of 1970, the result would otherwise be two zeros, which mean that no range is given.
+	end := p.Last().Millis() + 1
+
 	from = min(max(from, p.FromMillis()), to)
-	return from, max(min(to, p.ToMillis()), from)
+	return from, max(min(to, end), from)
 }
 
 // warnOfRange warns if a condition such as $time > now() - interval '7 days' asks for records before the range,
