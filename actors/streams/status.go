@@ -103,12 +103,7 @@ func (rn *Runner) PipelineStatus(ctx context.Context, d pipelines.Definition, se
 		return Status{Definition: d, State: "waiting", Cause: err.Error()}
 	}
 
-	s := Status{Definition: d, Inputs: t.SourceTopics(), NewerRules: rn.newerRules(&d, &t)}
-	for _, q := range t.Topics {
-		if !slices.Contains(s.Into, q.Into) {
-			s.Into = append(s.Into, q.Into)
-		}
-	}
+	s := Status{Definition: d, Inputs: t.SourceTopics(), Into: t.ResultTopics(), NewerRules: rn.newerRules(&d, &t)}
 
 	rn.mu.Lock()
 	s.Cause = rn.setupErrors[d.Name]

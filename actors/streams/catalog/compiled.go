@@ -56,6 +56,16 @@ func (t *Compiled) SourceTopics() (topics []string) {
 	return topics
 }
 
+// ResultTopics returns the topics that the queries write their rows to, each once.
+func (t *Compiled) ResultTopics() (topics []string) {
+	for _, q := range t.Topics {
+		if !slices.Contains(topics, q.Into) {
+			topics = append(topics, q.Into)
+		}
+	}
+	return topics
+}
+
 // NewerRules lists what the newest rules would change in the rows of the pipeline.
 func (t *Compiled) NewerRules() []string {
 	if len(t.Plan) == 0 {

@@ -50,7 +50,7 @@ func (ed *Editor) Check(ctx context.Context, d pipelines.Definition) (Checked, e
 	}
 
 	// A missing source is no refusal, and is reported among the warnings.
-	c := Checked{Err: firstRefusal(prepared), Sources: prepared[0].SourceTopics(), Into: resultTopics(prepared[0].Topics)}
+	c := Checked{Err: firstRefusal(prepared), Sources: prepared[0].SourceTopics(), Into: prepared[0].ResultTopics()}
 	if c.Err == nil {
 		c.Err = cmp.Or(ed.checkFormat(&d), ed.checkUpgrade(&d), noData)
 	}
@@ -69,16 +69,6 @@ func (ed *Editor) Check(ctx context.Context, d pipelines.Definition) (Checked, e
 		ed.previewEdit(&c, stored, &d)
 	}
 	return c, nil
-}
-
-// resultTopics returns the topics that queries write, each once.
-func resultTopics(queries []catalog.QueryTopics) (topics []string) {
-	for _, q := range queries {
-		if !slices.Contains(topics, q.Into) {
-			topics = append(topics, q.Into)
-		}
-	}
-	return topics
 }
 
 // draftWarnings returns the warnings about a valid definition, its sources and its actors.

@@ -174,7 +174,7 @@ func (ed *Editor) judge(c *pending, stored pipelines.Definition, storedCourse []
 		Stamp:      ed.Group.Clocks().Stamp,
 	}
 	if course.Deciding != 0 {
-		f.HeldPlan = ed.catalog.Plan(heldRun(&course).Definition)
+		f.HeldPlan = ed.catalog.Plan(waitingRun(&course).Definition)
 	}
 	for topic := range course.Widths {
 		f.ReliesOnMovedKeys = f.ReliesOnMovedKeys || ed.growth.ReliesOnKey(c.def, topic)

@@ -56,8 +56,10 @@ func (f *Facts) holdCurrentRun() error {
 	return nil
 }
 
-// heldRun returns the run that waits for the current run to take over.
-func heldRun(course *settings.Course) *settings.Run { return &course.Previous[len(course.Previous)-1] }
+// waitingRun returns the run that waits for the current run to take over.
+func waitingRun(course *settings.Course) *settings.Run {
+	return &course.Previous[len(course.Previous)-1]
+}
 
 // obstacleToWaiting returns what a user must do before the stored pipeline can finish the open windows
 // whose records have expired. It returns "" if nothing is in the way.
@@ -95,7 +97,7 @@ func (f *Facts) mustRegroup() bool {
 // checkShuffle refuses an edit that would move the groups of a suspended run. Each shuffle partition of
 // that run has stopped at a different time, so a moved group would lose or repeat rows.
 func (f *Facts) checkShuffle() error {
-	movesGroups := heldRun(&f.Course).Definition.ShuffleWidth(f.Partitions) != f.Next.ShuffleWidth(f.Partitions)
+	movesGroups := waitingRun(&f.Course).Definition.ShuffleWidth(f.Partitions) != f.Next.ShuffleWidth(f.Partitions)
 	if !f.Course.Current.Inherits || !movesGroups {
 		return nil
 	}
@@ -110,7 +112,7 @@ func (f *Facts) checkActors() error {
 		return nil
 	}
 
-	held, run := heldRun(&f.Course), &f.Course.Current
+	held, run := waitingRun(&f.Course), &f.Course.Current
 	actorReadsActor := slices.ContainsFunc(reach.AfterActors(f.HeldPlan), func(n *sql.Query) bool { return n.Actor() != nil })
 	earlierEditPending := held.Edited && !held.Begun
 
@@ -128,7 +130,7 @@ func (f *Facts) checkActors() error {
 }
 
 func (f *Facts) bothHaveActors() bool {
-	return heldRun(&f.Course).Definition.Actors != "" && f.Next.Actors != ""
+	return waitingRun(&f.Course).Definition.Actors != "" && f.Next.Actors != ""
 }
 
 // retimesActors returns [settings.Run.Retimed] for the new run.
@@ -136,7 +138,7 @@ func (f *Facts) retimesActors() bool {
 	if !f.bothHaveActors() {
 		return false
 	}
-	return !slices.Equal(actorTimes(heldRun(&f.Course).Definition, f.HeldPlan), actorTimes(&f.Next.Definition, f.Next.Plan))
+	return !slices.Equal(actorTimes(waitingRun(&f.Course).Definition, f.HeldPlan), actorTimes(&f.Next.Definition, f.Next.Plan))
 }
 
 // actorTimes describes how the records that reach a definition's actors get their times.

@@ -90,7 +90,7 @@ func (m *Metrics) combine(bySource map[string]partition.PipelineFigures) partiti
 		}
 
 		// A receiver without work hears no watermarks, and is not behind. Its senders report their own lag.
-		if f.Due != 0 {
+		if knowsNextWork := f.Due != 0; knowsNextWork {
 			f.Watermark = max(f.Watermark, min(f.Due-1, windows.TickOf(m.now())))
 		}
 
