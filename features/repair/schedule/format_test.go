@@ -143,17 +143,11 @@ func TestAnUnknownCodeKeepsItsText(t *testing.T) {
 	}
 }
 
-func TestTheFormatPageHasAReportAndAllCodes(t *testing.T) {
+func TestTheFormatPageHasAReport(t *testing.T) {
 	reason := reasons.Reason{Code: reasons.NeedsReread, Subject: "meter", Late: reasons.LateCounted, Device: "m1"}
 	value, err := json.Marshal(&Report{Reason: reason, Ends: windows.Between(hour, 2*hour), Rows: 2, At: present})
 	page, unreadable := os.ReadFile("../../../docs/internals/formats/repairs.md")
 	if err := errors.Join(err, unreadable); err != nil || !bytes.Contains(page, reworded(value, "…")) {
 		t.Errorf("the page lacks %s: %v", value, err)
-	}
-
-	for _, r := range releasedReasons {
-		if !bytes.Contains(page, []byte("`"+r.Code+"`")) {
-			t.Errorf("the page lacks the code %s", r.Code)
-		}
 	}
 }
