@@ -48,6 +48,9 @@ var releasedReasons = []reasons.Reason{
 	{Code: reasons.NeedsReread, Subject: "meter", Late: reasons.LateCounted, Device: "m1"},
 }
 
+// newEnding begins like a released text that has a subject.
+const newEnding = "older readings lack a field that the query reads; run 'gemello type reread meter', and repair again"
+
 // releasedLedger returns a ledger as the last release without codes encodes it.
 func releasedLedger(t *testing.T) []byte {
 	t.Helper()
@@ -126,13 +129,39 @@ func TestRewordingChangesNoDecision(t *testing.T) {
 }
 
 func TestRemarksShowEachReasonOnceInAnyWording(t *testing.T) {
-	for _, text := range []string{"the history has a gap", "the history has a gap or two", "other words"} {
+	for _, text := range []string{"the history has a gap", "the history has a gap or two", "other words", newEnding} {
 		result := pipelineapi.RepairResult{Kept: []pipelineapi.KeptRows{{Reason: text, From: present, To: present, At: present}}}
 		status := pipelineapi.RepairStatus{RepairResult: result, Requests: []pipelineapi.Repair{{Created: present, RepairResult: result}}}
 
-		if remarks, _ := Remarks(&status, present); len(remarks) != 1 {
+		if remarks, _ := Remarks(&status, present); !slices.Equal(remarks, []string{result.Kept[0].Text()}) {
 			t.Errorf("the remarks are %q", remarks)
 		}
+	}
+}
+
+func TestRemarksMentionFurtherReasonsOnce(t *testing.T) {
+	kept := func(text string) pipelineapi.KeptRows {
+		return pipelineapi.KeptRows{Reason: text, From: present, To: present, At: present}
+	}
+
+	var full pipelineapi.RepairResult
+	for _, r := range releasedReasons[:maxReports] {
+		full.Kept = append(full.Kept, kept(r.Text()))
+	}
+	full.Kept = append(full.Kept, kept(reasons.Reason{Code: reasons.Further}.Text()))
+	request := pipelineapi.Repair{Created: present, RepairResult: pipelineapi.RepairResult{Kept: []pipelineapi.KeptRows{kept("other words")}}}
+
+	remarks, _ := Remarks(&pipelineapi.RepairStatus{RepairResult: full, Requests: []pipelineapi.Repair{request}}, present)
+	if len(remarks) != len(full.Kept) {
+		t.Errorf("the remarks are %q", remarks)
+	}
+}
+
+// An earlier release drops the code of a later release's report when it writes the ledger again.
+func TestAnUncodedTextWithAnotherEndingStaysAsItIs(t *testing.T) {
+	l := decoded(t, []byte(`{"version":1,"result":{"kept":[{"reason":"`+newEnding+`"}]}}`))
+	if got := l.Result.Kept[0].shown().Reason; got != newEnding {
+		t.Errorf("the reason is %q", got)
 	}
 }
 

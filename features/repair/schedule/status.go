@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/reasons"
 )
 
 // Status describes the ledger. Later changes of the ledger do not affect the result.
@@ -89,18 +90,29 @@ func Remarks(s *pipelineapi.RepairStatus, now time.Time) (remarks []string, kept
 		remarks = append(remarks, "the last requested repair has failed: "+newest.Cause)
 	}
 
-	// A status comes from the leader, without codes. Its reasons are only shown once each, which works with any wording.
 	for _, k := range s.Kept {
-		kept = append(kept, reportOf(k, decodeUncoded(k.Reason)))
+		kept = append(kept, verbatim(k))
 	}
 	for _, k := range newest.Kept {
-		kept = withReport(kept, reportOf(k, decodeUncoded(k.Reason)))
+		kept = withReport(kept, verbatim(k))
 	}
 	for _, k := range kept {
 		remarks = append(remarks, k.shown().Text())
 	}
 
 	return append(remarks, s.Warnings...), kept
+}
+
+// verbatim returns a report that shows the text of a status as it is. A status comes from the leader without
+// codes, and the leader may run a release with other wording, so the text is not decoded.
+func verbatim(k pipelineapi.KeptRows) Report {
+	// withReport makes this reason itself when the list is full, and must find it there.
+	if further := (reasons.Reason{Code: reasons.Further}); k.Reason == further.Text() {
+		return reportOf(k, further)
+	}
+
+	// The message of this code is only its subject.
+	return reportOf(k, reasons.Reason{Code: reasons.Unrepairable, Subject: k.Reason})
 }
 
 // newestRequest returns the newest recent request that is no dry run, or the zero value.

@@ -70,7 +70,10 @@ func decodeUncoded(text string) reasons.Reason {
 
 		reason := reasons.Reason{Code: known.code}
 		if known.afterSubject != "" {
-			reason.Subject, rest, _ = strings.Cut(rest, known.afterSubject)
+			reason.Subject, rest, found = strings.Cut(rest, known.afterSubject)
+		}
+		if isShortened := strings.HasSuffix(text, "…"); !found && !isShortened {
+			continue // the text only begins like this one
 		}
 		reason.Late, rest = cutUncodedLate(rest)
 
