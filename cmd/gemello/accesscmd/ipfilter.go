@@ -53,11 +53,14 @@ func newIPFilterSetCmd(a *cli.App) *cobra.Command {
 	return cmd
 }
 
+// filterRules are the rules from the hub's configuration, and those that were set with this command.
+type filterRules struct {
+	Configured []string `json:"configured"`
+	Rules      []string `json:"rules"`
+}
+
 func printRules(f *cli.AdminFlags, method string, q url.Values, body any) error {
-	var out struct {
-		Configured []string `json:"configured"`
-		Rules      []string `json:"rules"`
-	}
+	var out filterRules
 	call := cli.Call{Method: method, Path: "/ip-filter", Query: q, Body: body, Into: &out, JSON: &out}
 	return f.CallAndPrint(call, func() error {
 		for _, part := range []struct {
