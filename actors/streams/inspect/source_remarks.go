@@ -90,7 +90,7 @@ func (ins *Inspector) missingSource(ctx context.Context, d *pipelines.Definition
 			return text
 		}
 		if near := spelling.Nearest(q.Source, append(names, "devices")); near != "" {
-			text += "; did you mean " + near + "?"
+			text += spelling.Suggest(near)
 		}
 		return text
 	}

@@ -135,7 +135,7 @@ func (o object) known(what, prefix, name string, at int, known []string) error {
 	}
 	hint := ""
 	if near := spelling.Nearest(name, known); near != "" {
-		hint = "; did you mean " + prefix + near + "?"
+		hint = spelling.Suggest(prefix + near)
 	}
 	return config.Usagef("%s: %s: unknown key %s%s", what, textfile.Position(o.document, at), config.QuoteValue(prefix+name), hint)
 }

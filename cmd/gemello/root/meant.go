@@ -20,7 +20,7 @@ func meant(cmd *cobra.Command, args []string, err error) string {
 		var flags []string
 		cmd.Flags().VisitAll(func(f *pflag.Flag) { flags = append(flags, f.Name) })
 		if near := spelling.Nearest(unknown.GetSpecifiedName(), flags); near != "" {
-			return "; did you mean --" + near + "?"
+			return spelling.Suggest("--" + near)
 		}
 		return ""
 	}
