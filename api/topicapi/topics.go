@@ -74,21 +74,19 @@ type Detail struct {
 	Settings Change             `json:"-"`
 	Resource *resource.Resource `json:"-"`
 
-	pipelineNotes []int // the indexes of the notes that name a pipeline, in ascending order
+	pipelineNotes []string // those of Notes that name a pipeline
 }
 
 // NotePipeline adds a warning about a pipeline to the notes. Only users who may see pipelines get that note.
 func (d *Detail) NotePipeline(name, warning string) {
-	d.pipelineNotes = append(d.pipelineNotes, len(d.Notes))
-	d.Notes = append(d.Notes, fmt.Sprintf("Warning for the pipeline %q: %s.", name, warning))
+	note := fmt.Sprintf("Warning for the pipeline %q: %s.", name, warning)
+	d.pipelineNotes = append(d.pipelineNotes, note)
+	d.Notes = append(d.Notes, note)
 }
 
 // hidePipelineNotes removes the notes of [Detail.NotePipeline].
 func (d *Detail) hidePipelineNotes() {
-	for _, i := range slices.Backward(d.pipelineNotes) {
-		d.Notes = slices.Delete(d.Notes, i, i+1)
-	}
-	d.pipelineNotes = nil
+	d.Notes = slices.DeleteFunc(d.Notes, func(note string) bool { return slices.Contains(d.pipelineNotes, note) })
 }
 
 // Retention says how long a topic keeps its records.
