@@ -83,7 +83,6 @@ type Node struct {
 	failed    context.Context // ends with the cause when any of the work fails
 
 	stopAdvertising context.CancelFunc // keeps a node that resigns off the roster; nil without peers
-
 }
 
 // Start prepares the hub's topics and settings and starts all cores; adopt

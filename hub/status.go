@@ -65,19 +65,20 @@ func (h healthAdapter) cores(report *clusterwatch.Report) []api.Component {
 	}
 	var list []api.Component
 	for _, s := range h.n.node.Statuses() {
-		switch {
-		case report.NoLog():
+		// The missing log outweighs the core's own state and cause.
+		if report.NoLog() {
 			s.State = "waiting"
-			s.Cause = "" // the missing log outweighs the core's own cause
-		case s.State == "running" && s.Kind == host.KindDevices && !answering[s.Partition]:
-			s.State = "catching up"
+			s.Cause = ""
+			c := coreComponent(&s, others, report.HadOthers)
+			c.Cause += ": " + clusterwatch.NoLogCause
+			list = append(list, c)
+			continue
 		}
 
-		c := coreComponent(&s, others, report.HadOthers)
-		if report.NoLog() {
-			c.Cause += ": " + clusterwatch.NoLogCause
+		if s.State == "running" && s.Kind == host.KindDevices && !answering[s.Partition] {
+			s.State = "catching up"
 		}
-		list = append(list, c)
+		list = append(list, coreComponent(&s, others, report.HadOthers))
 	}
 	return list
 }

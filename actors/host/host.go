@@ -95,8 +95,7 @@ type Status struct {
 
 func New(g *Group, o Options) *Host {
 	h := &Host{
-		damagedSnapshots: new(sync.Map),
-		Options:          o, group: g,
+		Options: o, group: g,
 		logger:   g.Logger.With("core", o.Name),
 		requests: make(chan *request, requestQueue),
 		wake:     make(chan struct{}, 1),
@@ -104,6 +103,8 @@ func New(g *Group, o Options) *Host {
 		stopped:  make(chan struct{}),
 		news:     news{changed: make(chan struct{}, 1)},
 		looks:    make(chan chan struct{}),
+
+		damagedSnapshots: new(sync.Map),
 	}
 	h.rewind.Store(-1)
 	h.expiry.Store(&expiry{maxAge: longestAge})
