@@ -207,6 +207,12 @@ func TestTheViewReportsDevicesWithoutAnyMessage(t *testing.T) {
 	r.expect(rule.Start) // the engine has not come that far
 	r.expect(r.ends(), "a changed false", "b changed true", "d changed false")
 
+	// A deletion makes no report, and Follow does not wait until it is committed.
+	hubtest.Eventually(t, "the deletion of c", func() bool {
+		r.expect(r.ends())
+		return !r.view.Selects("", "c")
+	})
+
 	// A new view starts at the old snapshot, but reports only the present.
 	r.open(rule)
 	present := []string{"a changed false", "b changed true", "d changed false"}
