@@ -1,8 +1,10 @@
 package eventlog_test
 
 import (
+	"context"
 	"errors"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -56,6 +58,31 @@ func TestTopicDeletedUnderAReaderStopsIt(t *testing.T) {
 		batches, err := r.Poll(within(t))
 		if err != nil || len(batches) != 1 || !errors.Is(batches[0].Err, eventlog.ErrNoTopic) {
 			t.Errorf("got %+v, %v", batches, err)
+		}
+	})
+}
+
+// The reader may give the topic up before it is back. It must not wait at the end of the shorter topic.
+func TestAReaderStopsAtAnOffsetThatItsLateTopicLacks(t *testing.T) {
+	t.Parallel() // it mostly waits for the Kafka client to retry
+	everyLog(t, func(t *testing.T, u *underTest) {
+		r := u.reader(t, eventlog.ReaderOptions{})
+		r.Assign(u.prefix+".late", 0, 5)
+
+		whileMissing, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
+		defer cancel()
+		batches, err := r.Poll(whileMissing)
+
+		u.topic(t, "late", eventlog.TopicSpec{})
+		if len(batches) == 0 {
+			batches, err = r.Poll(within(t))
+		}
+
+		if err != nil || len(batches) != 1 {
+			t.Fatalf("got %+v, %v", batches, err)
+		}
+		if stop := batches[0].Err; !errors.Is(stop, eventlog.ErrOffsetOutOfRange) && !errors.Is(stop, eventlog.ErrNoTopic) {
+			t.Errorf("the partition stopped with %v", stop)
 		}
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -11,6 +12,12 @@ import (
 
 // clientSource fetches from any log, by the consumer of the Kafka client. It is owned by the
 // goroutine that polls.
+//
+// The client takes an assigned offset as it is only if it knows the topic. Otherwise it waits for the
+// topic, and silently moves the offset into the range that the partition has by then. The reader of a
+// topic that was deleted and created again would then wait at the wrong end, and never fail. So after an
+// error about a whole topic, its partitions are inexact. Each is given to the client again when it brings
+// records, or when the errors have stopped.
 type clientSource struct {
 	cl       *kgo.Client
 	log      *Log
@@ -18,7 +25,12 @@ type clientSource struct {
 	position map[topicPartition]progress // of the assigned partitions
 	missing  map[topicPartition]int      // how often in a row the topic did not exist
 	topicIDs map[topicPartition][16]byte // of partitions whose earlier records were read elsewhere
+
+	inexact map[topicPartition]time.Time // when the last error about the whole topic came
 }
+
+// topicSettles is how long the errors about a topic must have stopped for the topic to count as known.
+const topicSettles = 10 * metadataMinAge
 
 // origin is where the records before a position came from. It lets the consumer detect that
 // the position has lost its meaning.
@@ -53,13 +65,26 @@ func newClientSource(l *Log, o ReaderOptions, more ...kgo.Opt) (*clientSource, e
 	return &clientSource{
 		cl: cl, log: l, control: o.control,
 		position: make(map[topicPartition]progress), missing: make(map[topicPartition]int),
-		topicIDs: make(map[topicPartition][16]byte),
+		topicIDs: make(map[topicPartition][16]byte), inexact: make(map[topicPartition]time.Time),
 	}, nil
 }
 
 func (r *clientSource) close() { r.cl.Close() }
 
 func (r *clientSource) poll(ctx context.Context) ([]Batch, error) {
+	for tp, failedAt := range r.inexact {
+		if time.Since(failedAt) >= topicSettles {
+			r.consumeAgain(tp)
+		}
+	}
+
+	// The client does not say when a topic is back. Without a context, it does not wait at all.
+	if ctx != nil && len(r.inexact) > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, topicSettles)
+		defer cancel()
+	}
+
 	return r.batches(r.cl.PollFetches(ctx))
 }
 
@@ -72,6 +97,7 @@ func (r *clientSource) apply(c assignmentChange) {
 		delete(r.position, c.tp)
 		delete(r.missing, c.tp)
 		delete(r.topicIDs, c.tp)
+		delete(r.inexact, c.tp)
 		r.cl.RemoveConsumePartitions(one)
 		r.cl.ResumeFetchPartitions(one)
 	case changePause:
@@ -88,9 +114,23 @@ func (r *clientSource) assign(tp topicPartition, at progress, from origin) {
 	}
 	r.cl.ResumeFetchPartitions(one)
 	r.position[tp], r.topicIDs[tp] = at, from.topicID
+	r.consume(tp, from.epoch)
+}
+
+// consume has the client read an assigned partition from its position.
+func (r *clientSource) consume(tp topicPartition, epoch int32) {
+	delete(r.inexact, tp)
+
+	offset := r.log.ownOffset(tp.topic, r.position[tp].next)
 	r.cl.AddConsumePartitions(map[string]map[int32]kgo.Offset{
-		tp.topic: {tp.partition: kgo.NoResetOffset().At(r.log.ownOffset(tp.topic, at.next)).WithEpoch(from.epoch)},
+		tp.topic: {tp.partition: kgo.NoResetOffset().At(offset).WithEpoch(epoch)},
 	})
+}
+
+// consumeAgain takes the client back to the position of an inexact partition. A pause stays.
+func (r *clientSource) consumeAgain(tp topicPartition) {
+	r.cl.RemoveConsumePartitions(map[string][]int32{tp.topic: {tp.partition}})
+	r.consume(tp, noEpoch)
 }
 
 // replaced reports whether records come from a new topic that has the name of the partition's.
@@ -126,6 +166,9 @@ func (r *clientSource) batches(fetches kgo.Fetches) (batches []Batch, err error)
 				for _, tp := range r.assigned(p.Topic) {
 					batches = r.failed(batches, tp, p.Err)
 				}
+				for _, tp := range r.assigned(p.Topic) { // those that the error has not stopped
+					r.inexact[tp] = time.Now()
+				}
 				return
 			}
 		}
@@ -136,6 +179,10 @@ func (r *clientSource) batches(fetches kgo.Fetches) (batches []Batch, err error)
 		}
 		if r.replaced(tp, topicID) {
 			batches = r.failed(batches, tp, ErrNoTopic)
+			return
+		}
+		if _, inexact := r.inexact[tp]; inexact && len(p.Records) > 0 {
+			r.consumeAgain(tp)
 			return
 		}
 		first := r.log.ContinuedFrom(p.Topic)
