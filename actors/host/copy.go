@@ -119,7 +119,7 @@ func (h *Host) recoverCopy(ctx context.Context) (w *warm, err error) {
 	}
 	t.core.Suppress(true)
 	asked := h.group.Clocks()
-	t.queue = h.Feed.open(h.Source, h.Partition, w.next, w.next, asked)
+	t.queue = h.Feed.open(h.Source, t.sourceID, h.Partition, w.next, w.next, asked)
 	return w, nil
 }
 
@@ -221,6 +221,8 @@ func (w *warm) fetch() error {
 		return nil
 	case b.Err != nil:
 		return b.Err
+	case anotherTopic(b.TopicID, w.sourceID):
+		return inputReplaced(w.Source)
 	case b.First > w.next:
 		return fmt.Errorf("cannot update this node's standby copy of the partition because records are missing: the input topic continues at offset %d instead of the expected offset %d", b.First, w.next)
 	}

@@ -39,6 +39,9 @@ type assignment struct {
 	next   int64     // offset after the last batch
 	moved  time.Time // when the last batch came, or the partition to its reader
 	failed bool      // the reader has given the partition up, and the core will too
+
+	topicID   [16]byte // of the topic that the core reads; zeros if the core does not care
+	confirmed bool     // the log has had that topic since the partition came to its reader
 }
 
 // caughtUp is how long a partition has to bring nothing before it leaves the reader of
@@ -73,7 +76,7 @@ func (g *Group) NewFeed(kind string) (*Feed, error) {
 // log's answer to a question put at asked. A queue of
 // an earlier term is forgotten: batches that are still under way to it are
 // dropped by the host, which knows its position.
-func (f *Feed) open(topic string, partition int32, offset, stable int64, asked Reading) *queue {
+func (f *Feed) open(topic string, topicID [16]byte, partition int32, offset, stable int64, asked Reading) *queue {
 	q := newQueue(f.group.inputShare())
 	q.known(stable, asked)
 	f.mu.Lock()
@@ -82,7 +85,7 @@ func (f *Feed) open(topic string, partition int32, offset, stable int64, asked R
 	if a := f.assigned[tp]; a != nil {
 		a.reader.Unassign(topic, partition)
 	}
-	a := &assignment{queue: q, next: offset}
+	a := &assignment{queue: q, next: offset, topicID: topicID}
 	f.assigned[tp] = a
 	if offset < stable {
 		f.read(tp, a, f.behind)
@@ -100,6 +103,7 @@ func (f *Feed) read(tp topicPartition, a *assignment, reader *eventlog.Reader) {
 	}
 	a.reader, a.moved = reader, time.Now()
 	a.id = reader.Assign(tp.topic, tp.partition, a.next)
+	a.confirmed = a.topicID == [16]byte{}
 }
 
 // close takes the partition away again if q is still its queue.
@@ -191,6 +195,7 @@ func (f *Feed) Watch(ctx context.Context) error {
 				f.group.Logger.Debug("cannot get the end offset of a topic", "topic", topic, "err", err)
 				continue
 			}
+			f.confirmTopic(ctx, topic)
 			f.known(topic, stable, asked)
 		}
 	}

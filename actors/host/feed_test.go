@@ -27,8 +27,8 @@ func TestABacklogDoesNotWaitForQuietPartitions(t *testing.T) {
 	busy := eventlog.Partition(key, 2)
 
 	f := openFeed(t, log.Log)
-	quiet := f.open("t", 1-busy, 0, 0, Reading{})
-	q := f.open("t", busy, 0, records, Reading{})
+	quiet := f.open("t", [16]byte{}, 1-busy, 0, 0, Reading{})
+	q := f.open("t", [16]byte{}, busy, 0, records, Reading{})
 	read := func(q *queue, partition int32, from, to int64) {
 		t.Helper()
 		for from < to {
@@ -65,6 +65,41 @@ func TestABacklogDoesNotWaitForQuietPartitions(t *testing.T) {
 	read(q, busy, records, records+1)
 	if _, ok, _ := quiet.pop(); ok {
 		t.Error("the quiet partition has a batch")
+	}
+}
+
+// The core has read one record of the deleted topic, and the new topic has one record too.
+func TestACoreAtTheEndOfANewTopicLearnsThatItIsAnother(t *testing.T) {
+	spec := eventlog.TopicSpec{Name: "t", Partitions: 1}
+	log := newTestLog(t, nil, spec)
+	deleted, err := log.Topic(t.Context(), "t")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	if err := log.DeleteTopics(t.Context(), "t"); err != nil {
+		t.Fatal(err)
+	}
+	if err := log.EnsureTopics(t.Context(), spec); err != nil {
+		t.Fatal(err)
+	}
+	log.append(&eventlog.Record{Topic: "t"})
+	created, err := log.Topic(t.Context(), "t")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	f := openFeed(t, log.Log)
+	current := f.open("t", created.ID, 0, 1, 1, Reading{})
+	f.confirmTopic(t.Context(), "t")
+	if b, ok, _ := current.pop(); ok {
+		t.Errorf("a core of the new topic got %+v", b)
+	}
+
+	outdated := f.open("t", deleted.ID, 0, 1, 1, Reading{})
+	f.confirmTopic(t.Context(), "t")
+	if b, ok, _ := outdated.pop(); !ok || b.TopicID != created.ID {
+		t.Errorf("a core of the deleted topic got %+v, want a batch with the ID %v", b, created.ID)
 	}
 }
 

@@ -116,6 +116,10 @@ func inputMissing(topic string, partition int32, next int64, there eventlog.Rang
 		next, topic, partition, there.High, eventlog.ErrOffsetOutOfRange)
 }
 
+func inputReplaced(topic string) error {
+	return fmt.Errorf("cannot continue reading topic %s because the topic was deleted and created again: %w", topic, eventlog.ErrNoTopic)
+}
+
 func inputDeleted(topic string, partition int32, from int64, there eventlog.Range) error {
 	return fmt.Errorf("cannot continue processing at offset %d because the input record was deleted, and %s/%d now has only offsets %d to %d; "+
 		`raise the topic's retention, then apply all pipelines that read it again with "gemello pipeline apply" to continue with the remaining records: %w`,

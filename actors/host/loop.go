@@ -148,9 +148,8 @@ func (t *term) nextBatch() error {
 		}
 		return b.Err
 	}
-	// A reader notices only a deletion during its assignment, and the feed changes readers.
-	if anotherTopic(b.TopicID, t.sourceID) {
-		return fmt.Errorf("cannot continue reading topic %s because the topic was deleted and created again: %w", t.Source, eventlog.ErrNoTopic)
+	if anotherTopic(b.TopicID, t.sourceID) { // see Feed.confirmTopic
+		return inputReplaced(t.Source)
 	}
 	if b.First > t.core.Position() {
 		return nil // fetched for an earlier assignment

@@ -160,7 +160,7 @@ func (h *Host) term(ctx context.Context, tenure *tenure, w *warm) (err error) {
 	next := t.core.Position()
 	h.checkRetention(expiry{start: offsets.Start, maxAge: longestAge, lostSnapshots: h.expiry.Load().lostSnapshots})
 	// What a copy has fetched beyond the checkpoint comes again.
-	t.queue = h.Feed.open(h.Source, h.Partition, next, offsets.Stable, asked)
+	t.queue = h.Feed.open(h.Source, t.sourceID, h.Partition, next, offsets.Stable, asked)
 	t.behind = offsets.Stable
 	if err := t.change(ctx); err != nil {
 		return err
