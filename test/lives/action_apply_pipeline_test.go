@@ -12,9 +12,6 @@ import (
 	"github.com/gemello/gemello/test/lives/model"
 )
 
-// delay is how long a window waits for readings.
-const delay = 10 * time.Second
-
 // applyPipeline creates or changes a pipeline. What the step leaves out stays as it last was.
 type applyPipeline struct {
 	Name   string        `required:"true" oneof:"hourly daily sites used"`
@@ -116,7 +113,7 @@ func (l *life) firstDefinition(name string) model.Pipeline {
 func (l *life) applyPipeline(p model.Pipeline) {
 	c := gemello("pipeline", "apply", p.Name, "--query", queryOf(p))
 	if p.Writer() == "" {
-		c = c.with("--delay", delay.String())
+		c = c.with("--delay", model.Delay.String())
 	}
 	if p.Name == model.Sites {
 		c = c.with("--shuffle_partitions", "2")

@@ -82,7 +82,7 @@ func (a kill) do(l *life) {
 
 // awaitRowsOf returns at the moment when a pipeline has committed the first rows of the present window.
 func (l *life) awaitRowsOf(p model.Pipeline) {
-	closes := model.WindowOf(time.Now(), p.Window).To.Add(delay)
+	closes := model.WindowOf(time.Now(), p.Window).To.Add(model.Delay)
 	l.pass(time.Until(closes) - 2*closeTime)
 	l.leap(time.Until(closes) - time.Second)
 	l.awaitCommit(p.Name)

@@ -96,6 +96,19 @@ func TestWithoutRepairOnlyUntouchedWindowsAreJudged(t *testing.T) {
 	expect("after the reader's repair", true, true)
 }
 
+func TestAPunctualReadingSeesTheTwinOfItsArrival(t *testing.T) {
+	const second = 1.0 / 3600
+
+	h := newHub(14 * Day)
+	h.MoveDevice("a", "south", hour(1+second))
+	send(h, "a", 1, 1+9*second, 5)
+	send(h, "a", 1, 1+11*second, 7)
+
+	if got, want := text(h.Rows(Sites)), "north@24 n=1 v=7, south@24 n=1 v=5"; got != want {
+		t.Errorf("sites has %s, want %s", got, want)
+	}
+}
+
 func TestOnlyARowWithErasedReadingsMayStay(t *testing.T) {
 	h := newHub(14 * Day)
 	send(h, "a", 1, 1, 5)

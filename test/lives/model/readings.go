@@ -83,7 +83,7 @@ type Reading struct {
 
 	// Deliver sets these fields from the definitions of that moment.
 	DeviceCreated time.Time
-	Site          string // at the time of measurement
+	Site          string // of the twin that the reading sees
 	Limit         int    // of the alarm rule
 	Stored        Value  // what the hub has for the reading until a reread
 
@@ -95,12 +95,25 @@ type Reading struct {
 	AfterBackup bool
 }
 
-// punctualWithin is how soon a reading must arrive to be punctual for certain. Pipelines wait twice as long.
-const punctualWithin = 5 * time.Second
+const (
+	// Delay is how long a window waits for readings.
+	Delay = 10 * time.Second
+
+	// punctualWithin is how soon a reading must arrive to be punctual for certain.
+	punctualWithin = Delay / 2
+)
 
 // IsLate reports whether the pipelines may have missed the reading.
 func (r Reading) IsLate() bool {
 	return r.Import != "" || r.Unsure || r.Delivered.Sub(r.Measured) > punctualWithin
+}
+
+// twinTime returns the moment whose twin the reading sees: its arrival, unless it is imported or later than the delay.
+func (r Reading) twinTime() time.Time {
+	if r.Import != "" || r.Delivered.Sub(r.Measured) > Delay {
+		return r.Measured
+	}
+	return r.Delivered
 }
 
 // Exists reports whether the hub should still have the reading.
@@ -110,7 +123,7 @@ func (r Reading) Exists() bool { return !r.Erased && !r.Lost && !r.Expired }
 func (h *Hub) Deliver(r Reading) {
 	device := h.Devices[r.Device]
 	r.DeviceCreated = device.Created
-	r.Site = device.SiteAt(r.Measured)
+	r.Site = device.SiteAt(r.twinTime())
 	if h.Rule != nil {
 		r.Limit = h.Rule.Limit
 	}

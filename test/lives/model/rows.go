@@ -69,7 +69,7 @@ func (h *Hub) inOrder() []Reading {
 	return readings
 }
 
-// siteOf returns the site at the time of measurement, unless the owner has corrected that past.
+// siteOf returns the site that the reading has seen, unless the owner has corrected that past.
 func (h *Hub) siteOf(r Reading) string {
 	site := r.Site
 	for _, e := range h.Events {
