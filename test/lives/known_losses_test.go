@@ -22,6 +22,21 @@ func longOutageLosesRows(p wrongRow) bool {
 	})
 }
 
+// A row that was repaired after the start of a later gap may have counted late readings from that gap. So the next
+// repair keeps the row, and only pipeline list says so.
+func laterGapFreezesRepairedRows(p wrongRow) bool {
+	causes := slices.DeleteFunc(p.Events(model.InputChanged, model.Repaired), func(e model.Event) bool { return !p.Concerns(e.Device) })
+
+	return len(p.got) == 1 && slices.ContainsFunc(p.Hub.Events, func(loss model.Event) bool {
+		if loss.Kind != model.InputLost || loss.Gap.From.Before(p.Window.To) {
+			return false
+		}
+
+		first := slices.IndexFunc(causes, func(e model.Event) bool { return e.At.After(loss.Gap.From) })
+		return first >= 0 && causes[len(causes)-1].At.After(causes[first].At)
+	})
+}
+
 // A repair writes no row for a window that overlaps the gap of a restore, however short the gap is. Up to the
 // gap, it does not replace the rows of another window size.
 func repairKeepsRestoredShortRow(p wrongRow) bool {

@@ -47,6 +47,7 @@ func knownFaults() []knownFault {
 		// A backup has no results, and a table does not know what a restore or retention has taken.
 		{"restore-loses-results", silent(restoreLosesResults)},
 		{"long-outage-loses-rows", silent(longOutageLosesRows)},
+		{"later-gap-freezes-repaired-rows", silent(laterGapFreezesRepairedRows)},
 		{"repair-keeps-restored-short-row", kept(repairKeepsRestoredShortRow)},
 		{"restore-early-repair-ignored", silent(restoreEarlyRepairIgnored)},
 		{"restore-refill-forgotten", silent(restoreRefillForgotten)},
