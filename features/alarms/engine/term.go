@@ -165,6 +165,9 @@ func (t *term) resume(ctx context.Context, stored *positions) (err error) {
 	if restored {
 		// A backup does not take its alarms and its devices at the same moment, and the new log has no deletions.
 		t.requests.suspects = t.tracker.Devices()
+
+		// Nor has the new log the creation of a device that came back, or a message of one that did not.
+		t.tracker.ForgetDeletions()
 	}
 	t.alive, t.committedAt = now, now-clockInterval // the first round commits, which shows that the term works
 	t.input, err = input.New(input.Options{Log: t.o.Log, BufferBytes: t.o.BufferBytes, Partitions: int(t.o.Partitions), Now: t.now, OnGap: t.noteGap})

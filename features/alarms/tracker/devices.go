@@ -26,6 +26,12 @@ func (t *Tracker) DeviceCreated(id string, at windows.Tick) {
 	t.DeviceChanged(id, at)
 }
 
+// ForgetDeletions stops ignoring the messages of all deleted devices. It is for a caller that may have missed
+// the creation of such a device, and that knows that none of the old messages is still on its way.
+func (t *Tracker) ForgetDeletions() {
+	t.forgetDeleted(windows.MaxTick)
+}
+
 // DeviceChanged says that a device exists, and that the answers of Options.Selects for the device may have
 // changed. If the device is new to the tracker, its silence begins at the given time.
 func (t *Tracker) DeviceChanged(id string, at windows.Tick) {
