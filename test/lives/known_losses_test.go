@@ -40,12 +40,16 @@ func laterGapFreezesRepairedRows(p wrongRow) bool {
 // A repair writes no row for a window that overlaps the gap of a restore, however short the gap is. Up to the
 // gap, it does not replace the rows of another window size.
 func repairKeepsRestoredShortRow(p wrongRow) bool {
+	// A lost reading may have been stamped this far ahead of its arrival, so the hub's gap ends later.
+	const early = 5 * time.Minute
+
 	isKept := func(restore model.Event) bool {
 		hadOtherSize := func(e model.Event) bool {
 			return e.Before.Window != p.Pipelines[e.Table].Window && p.Window.From.Before(restore.At.Add(e.Before.Window))
 		}
 		hasGap := restore.Kind == model.Restored && !restore.Gap.IsEmpty()
-		return hasGap && (restore.Gap.Overlaps(p.Pipeline.Input(p.Window)) || slices.ContainsFunc(p.Events(model.Edited), hadOtherSize))
+		gap := model.Span{From: restore.Gap.From, To: restore.Gap.To.Add(early)}
+		return hasGap && (gap.Overlaps(p.Pipeline.Input(p.Window)) || slices.ContainsFunc(p.Events(model.Edited), hadOtherSize))
 	}
 	return (p.isShort() || p.hasChanged()) && slices.ContainsFunc(p.Hub.Events, isKept)
 }
