@@ -24,7 +24,8 @@ type Repairs interface {
 	Imported(ctx context.Context) ([]windows.Span, error)
 }
 
-// RepairPlace is the place of one query, with one worker at the lowest priority and without a time limit.
+// RepairPlace is the place of one query, with one worker at the lowest priority and without a time limit. If an
+// admin needs the place, Pace returns an error that wraps device.ErrUnavailable, and the work must be repeated.
 type RepairPlace struct {
 	// Options has Reader, Workers, MaxMemory, ScratchDir, MaxDisk, Pace and Functions. The reader opens any source.
 	Options past.Options

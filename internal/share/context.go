@@ -15,5 +15,5 @@ func FromContext(ctx context.Context) Holder {
 	if h, ok := ctx.Value(holderKey{}).(Holder); ok {
 		return h
 	}
-	return Admin("(hub)")
+	return Hub("hub")
 }

@@ -3,6 +3,7 @@ package share
 import (
 	"net"
 	"net/netip"
+	"strings"
 )
 
 // Kind says how a [Holder] was identified.
@@ -24,6 +25,13 @@ type Holder struct {
 
 // Admin returns the holder for a user with the admin role, or for one of the hub's own clients.
 func Admin(name string) Holder { return Holder{KindAdmin, name} }
+
+// Hub returns the holder for a kind of the hub's own work, which may use the reserved places. No user can
+// have its name.
+func Hub(work string) Holder { return Admin("(" + work + ")") }
+
+// IsHub reports whether [Hub] has made the holder.
+func (h Holder) IsHub() bool { return h.Kind == KindAdmin && strings.HasPrefix(h.Name, "(") }
 
 // User returns the holder for any other user, or for a service that signs in with a policy.
 func User(name string) Holder { return Holder{KindUser, name} }

@@ -188,11 +188,11 @@ func (j *Job) Run(ctx context.Context, lane results.Lane, previous any) (results
 // to the viewer, whose own queries would then wait. The quick lane can use the place that is reserved for
 // admins, so the two lanes together always leave a place free. No user can have this name.
 func holderOf(lane results.Lane) share.Holder {
-	const name = "(dashboards)"
+	holder := share.Hub("dashboards")
 	if lane == results.Quick {
-		return share.Admin(name)
+		return holder
 	}
-	return share.User(name)
+	return share.User(holder.Name)
 }
 
 // collector turns the rows of a query into a result.

@@ -17,6 +17,9 @@ import (
 const (
 	// admitWait lets the panels of a dashboard take turns, and ends well before their requests time out.
 	admitWait = 15 * time.Second
+	// yieldAfter is how long an admin waits for a piece of a repair to end by itself. It leaves the
+	// repair most of admitWait to stop.
+	yieldAfter = 5 * time.Second
 	// maxWaiting is how many queries of one holder can wait, which is enough for several dashboards.
 	maxWaiting = 64
 	maxMemory  = 1 << 30
@@ -59,8 +62,9 @@ type Budget struct {
 	memory  int64 // of one query
 	cpu     *gate
 
-	mu       sync.Mutex // guards promised
+	mu       sync.Mutex // guards the following fields
 	promised int64      // bytes of disk
+	admins   []*waitingAdmin
 }
 
 // New returns the budget of a node.
@@ -110,6 +114,7 @@ type Grant struct {
 
 	budget *Budget
 	place  *share.Lease
+	yields bool // to an admin who waits for a place
 }
 
 // AdmitQuery waits briefly for a place to run a query, for the caller of ctx. The caller must release
@@ -122,7 +127,7 @@ func (b *Budget) AdmitQuery(ctx context.Context) (*Grant, error) {
 
 // QueueQuery is like AdmitQuery, but waits until ctx ends.
 func (b *Budget) QueueQuery(ctx context.Context) (*Grant, error) {
-	place, err := b.queries.Wait(ctx, share.FromContext(ctx), 1)
+	place, err := b.awaitPlace(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -158,8 +163,12 @@ func (b *Budget) checkMemory() error {
 	return nil
 }
 
-// Pace is like [Budget.Pace], and also returns an error if the node is low on memory.
+// Pace is like [Budget.Pace], and also returns an error if the node is low on memory, or if a repair
+// must give up its place.
 func (g *Grant) Pace(ctx context.Context) error {
+	if g.yields && g.budget.adminIsStuck() {
+		return errYield
+	}
 	if err := g.budget.checkMemory(); err != nil {
 		return err
 	}

@@ -7,18 +7,14 @@ import (
 	"github.com/gemello/gemello/actors/twinfeed"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/pastsql"
-	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/windows"
 )
 
-// repairHolder is no user's name. Repairs take turns with the users, and leave the admins' reserved place alone.
-const repairHolder = "(repairs)"
-
 // AdmitRepair implements pastsql.Repairs.
 func (s *Service) AdmitRepair(ctx context.Context, currentTwins bool) (*pastsql.RepairPlace, error) {
-	g, err := s.Budget.QueueQuery(share.NewContext(ctx, share.User(repairHolder)))
+	g, err := s.Budget.QueueRepair(ctx)
 	if err != nil {
 		return nil, err
 	}
