@@ -47,6 +47,7 @@ type nodeServers struct {
 	started  time.Time
 	watch    *clusterwatch.Watch
 	pressure *topicadmin.PressureWatch
+	holds    topicadmin.HoldWatch
 	setbacks *setback.Watch
 	refusals *refusals.Recent
 	figures  *figures.Recorder

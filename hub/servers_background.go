@@ -33,6 +33,7 @@ func (n *nodeServers) openBackground(ctx context.Context) (err error) {
 	n.watch = clusterwatch.New(n.Env.Logger)
 	n.watch.Register(n.registry)
 	n.pressure = &topicadmin.PressureWatch{Log: n.log, Node: n.node, Hub: n.cfg.Hub}
+	n.holds = topicadmin.HoldWatch{Log: n.log, Used: n.node.UsedTopics}
 	n.registry.MustRegister(n.setbacks.Collector(n.node.SharedSettings()))
 	n.figures = n.newFigures()
 	return nil
@@ -49,7 +50,7 @@ func (n *nodeServers) addBackground(g *actor.Group, s *service, in *intake, admi
 			defer ticker.Stop()
 			n.cas.Watch(ctx, ticker.C)
 		},
-		n.policies.Follow, admin.Run, n.watchCluster, n.pressure.Run, n.figures.Run, n.files.Run, n.bridges.Run, n.warnOfTags, n.leading.Run,
+		n.policies.Follow, admin.Run, n.watchCluster, n.pressure.Run, n.holds.Run, n.figures.Run, n.files.Run, n.bridges.Run, n.warnOfTags, n.leading.Run,
 	}
 	for _, task := range append(tasks, n.features.tasks()...) {
 		g.Add(func() error { task(ctx); return nil }, stop)

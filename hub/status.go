@@ -50,6 +50,7 @@ func (h healthAdapter) Components() []api.Component {
 	}
 	list = append(list, h.n.uploadsComponents()...)
 	list = append(list, h.n.setbacks.Components(h.n.node.SharedSettings())...)
+	list = append(list, h.n.holds.Components()...)
 	list = append(list, widenedComponents(h.n.log)...)
 	list = append(list, clockComponent(h.n.Env.Clock))
 	list = append(list, certificateComponents(h.n.Env.Identity.Concerns())...)

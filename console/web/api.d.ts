@@ -2260,7 +2260,7 @@ export interface components {
         };
         /** @description Why a result may be incomplete, or may not be what the user meant. */
         ResultWarning: {
-            /** @description For example `beginsLater` (the range begins before the history does), `gap` (the log deleted records before they were copied), `defaultRange` (`WHERE` may ask for records before the default range), `incompleteRows`, `rowVersions` (a window may count twice), `readOtherwise` (a device type reads older messages in another way now), `replacedRows`, `skippedFile`, `unfitValues` or `staleValues`. */
+            /** @description For example `beginsLater` (the range begins before the history does), `gap` (the log deleted records before they were copied), `defaultRange` (`WHERE` may ask for records before the default range), `heldBack` (an open transaction hides rows), `incompleteRows`, `rowVersions` (a window may count twice), `readOtherwise` (a device type reads older messages in another way now), `replacedRows`, `skippedFile`, `unfitValues` or `staleValues`. */
             code: string;
             message: string;
         };

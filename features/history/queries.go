@@ -57,6 +57,9 @@ func openQueries(p *hub.Parts, needs Needs, stored reader.Hiding, histories *top
 			}
 			return types.Warnings(f, s)
 		},
+		Holds: func(source string) []eventlog.Hold {
+			return p.Actors.HoldsBefore(logsource.TopicOf(p.Config.Hub, source))
+		},
 		// Arrival times come from the log's clock. If that clock is ahead, "now" must still include the
 		// newest messages.
 		Now:    func() time.Time { return p.Clock.Now().Add(max(p.Log.ClockOffset(), 0)) },

@@ -4,4 +4,6 @@
 //
 // The log is the only place that stores a topic's settings. A change is written to the audit trail
 // before it is made.
+//
+// [PressureWatch] and [HoldWatch] report problems of topics in the node's health.
 package topicadmin

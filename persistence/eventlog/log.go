@@ -53,6 +53,7 @@ type Log struct {
 	reads   *readBudget
 	layouts layouts
 	ends    endWatch
+	holds   holdTable
 	syncs   *syncwait.Scheduler // nil if Options.SyncWait is 0
 }
 
@@ -80,6 +81,7 @@ func open(o Options, await func(*Log) error) (*Log, error) {
 	}
 	l := &Log{opts: o, client: cl, reads: newReadBudget(o.ReadBytes, o.Clock.Now)}
 	l.layouts.turn = make(chan struct{}, 1)
+	l.holds.open = map[topicPartition]Hold{}
 	l.syncs = syncwait.New(o.SyncWait, l.startSync)
 	if err := await(l); err != nil {
 		cl.Close()
@@ -246,7 +248,11 @@ type Range struct{ Start, Stable, High int64 }
 // a partition are asked for one after the other, Start first, so on a log in
 // motion Start <= Stable <= High still holds unless retention passes Stable.
 func (l *Log) Offsets(ctx context.Context, topic string) (map[int32]Range, error) {
-	return l.listRanges(ctx, topic, true)
+	ranges, err := l.listRanges(ctx, topic, true)
+	for p, r := range ranges {
+		l.noteHold(topic, p, l.ownOffset(topic, r.Stable), l.ownOffset(topic, r.High))
+	}
+	return ranges, err
 }
 
 // OuterOffsets is like [Log.Offsets], but saves a request by leaving Stable at zero.

@@ -111,6 +111,8 @@ const (
 	BeginsLater = "beginsLater"
 	// Gap means that the log deleted records before they were copied to the history.
 	Gap = "gap"
+	// HeldBack means that an open transaction hides the newest records of the source, or of its input.
+	HeldBack = "heldBack"
 	// SkippedFile means that a missing or damaged file was skipped at the user's request.
 	SkippedFile = "skippedFile"
 	// UnfitValues means that a query has read the last good value of a field whose newest reading is unfit.

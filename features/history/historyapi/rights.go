@@ -79,6 +79,9 @@ func (r permittedReader) Open(ctx context.Context, source string, f history.Filt
 	if err == nil && source == history.Devices && r.service.Stale != nil {
 		s.Warnings = append(s.Warnings, r.service.Stale(f, s)...)
 	}
+	if err == nil {
+		s.Warnings = append(s.Warnings, r.service.heldBack(r.user, source)...)
+	}
 	// The topic is not looked up first, because after a restore it may have a history but no log.
 	if errors.Is(err, eventlog.ErrNoTopic) {
 		if hint := spelling.DidYouMean(source, []string{history.Devices}); hint != "" {

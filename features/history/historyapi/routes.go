@@ -19,6 +19,7 @@ import (
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/internal/warning"
+	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
 )
@@ -54,6 +55,8 @@ type Options struct {
 	Keeps func(ctx context.Context, source string) (pastsql.Kept, error)
 	// Stale returns the warnings about readings that an earlier type has made. It may be nil.
 	Stale func(history.Filter, *history.Snapshot) []warning.Coded
+	// Holds returns the transactions that keep rows from a source. It may be nil.
+	Holds func(source string) []eventlog.Hold
 	// Closed reports whether the running hub keeps a further topic to itself. It may be nil.
 	Closed func(hub, topic string) bool
 	// Hub is the name of the hub, with which the names of its internal topics begin.
