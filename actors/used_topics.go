@@ -28,6 +28,11 @@ func (n *Node) UsedTopics() []string {
 		for _, id := range pipelines[i].Actors.Map() {
 			names = append(names, eventlog.ActorStateTopic(hub, id, 0).Name)
 		}
+		for _, reference := range pipelines[i].References.List() {
+			if reference.Topic != "" {
+				names = append(names, reference.Topic)
+			}
+		}
 	}
 
 	routing := &n.Plan().Routing

@@ -39,7 +39,7 @@ func leaveOpen(t *testing.T, seed string, topics ...string) *kgo.Client {
 		t.Fatal(err)
 	}
 	for _, topic := range topics {
-		if err := producer.ProduceSync(t.Context(), &kgo.Record{Topic: topic, Value: []byte("{}")}).FirstErr(); err != nil {
+		if err := producer.ProduceSync(t.Context(), &kgo.Record{Topic: topic, Key: []byte("k"), Value: []byte("{}")}).FirstErr(); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -72,12 +72,15 @@ func TestATransactionThatHoldsBackATopicIsNamed(t *testing.T) {
 	for _, topic := range []string{"source", "watched", "delivered", "foreign"} {
 		n.Must("PUT", "/topics/"+topic, "{}")
 	}
+	n.Must("PUT", "/topics/prices", `{"compacted":true}`)
+	n.Must("PUT", "/pipelines/priced", `{"query":"SELECT p.price INTO priced FROM devices d JOIN prices p ON d.item = p.item","references":{"prices":{"topic":"prices"}}}`)
 	n.Must("PUT", "/pipelines/copy", `{"query":"SELECT n INTO results FROM source"}`)
 	n.Must("PUT", "/alarm-rules/high", `{"topic":"watched","key":"deviceId","when":"n > 5"}`)
 	n.Must("PUT", "/sinks/files", `{"topic":"delivered","files":"held"}`)
 	hubtest.Eventually(t, "the result topic", func() bool { return n.parts.FindTopic(t.Context(), "results") == nil })
 
-	held := []string{"source", "watched", "delivered", "foreign"}
+	used := []string{"source", "watched", "delivered", "prices"}
+	held := append([]string{"foreign"}, used...)
 	producer := leaveOpen(t, seed, held...)
 	for _, topic := range held {
 		if got := n.heldBack(topic); got != nil {
@@ -96,8 +99,8 @@ func TestATransactionThatHoldsBackATopicIsNamed(t *testing.T) {
 		}
 		return i >= 0
 	}
-	hubtest.Eventually(t, "a problem that names the hub's three topics", func() bool {
-		return hasProblem() && !slices.ContainsFunc(held[:3], func(topic string) bool { return !strings.Contains(problem.Cause, topic+" partition 0") })
+	hubtest.Eventually(t, "a problem that names the hub's topics", func() bool {
+		return hasProblem() && !slices.ContainsFunc(used, func(topic string) bool { return !strings.Contains(problem.Cause, topic+" partition 0") })
 	})
 
 	for table, topic := range map[string]string{"source": "source", "results": "source", "foreign": "foreign"} {
