@@ -14,7 +14,7 @@ import (
 
 // batchMaxBytes is what is put in one batch of one partition. It
 // stays below the default max.message.bytes of brokers (1,048,588), since a
-// batch above that is refused as if each of its records were too large.
+// batch above that is refused.
 const batchMaxBytes = 1_000_000
 
 // TermOptions tune a term.
@@ -25,8 +25,8 @@ type TermOptions struct {
 	// MaxBytes bounds what a commit buffers of its records at a time; beyond it
 	// Commit waits for acknowledgements; 0 is 4 MiB.
 	MaxBytes int
-	// MaxBatchBytes bounds one batch of one partition, for logs whose topics
-	// take less than 1 MB; 0 is 1,000,000.
+	// MaxBatchBytes bounds one batch of one partition, and so a record; 0 is 1,000,000.
+	// The term finds a lower limit of a topic by itself.
 	MaxBatchBytes int32
 	// Compress compresses batches with LZ4. It costs CPU on both sides and pays
 	// where the network or the log's disk is the limit.
@@ -75,7 +75,8 @@ type transactionLog interface {
 	topic(ctx context.Context, name string) (TopicInfo, error)
 	// write adds batches to the transaction, which begins with the first ones, and commits it
 	// with the last ones. When it returns without error they are durable and have their base
-	// offsets. After an error it may still hold on to them.
+	// offsets. After an error it may still hold on to them. If a batch is too large, the transaction
+	// stays open, and each batch says whether it was stored or refused.
 	write(ctx context.Context, batches []*termBatch, last bool) error
 	close()
 }

@@ -83,13 +83,17 @@ func (d *directTransactions) attempt(ctx context.Context, batches []*termBatch, 
 			err = worse(err, sinkError(entries[i].Topic, r.Err))
 		}
 	}
-	if err != nil {
-		return err
+	if err != nil && !tooLarge(err) {
+		return err // a repetition needs the same sequence numbers for all batches
 	}
+
 	for i, b := range batches {
-		b.written(results[i].Base)
+		if results[i].Err == nil {
+			b.written(results[i].Base)
+		}
+		b.failed(results[i].Err)
 	}
-	return nil
+	return err
 }
 
 func (d *directTransactions) close() {}

@@ -65,6 +65,7 @@ func (r *remoteTransactions) attempt(ctx context.Context, batches []*sending) (a
 			continue
 		}
 		if !passes(b.err) {
+			b.failed(b.err)
 			err = worse(err, sinkError(b.topic(), b.err))
 			continue
 		}

@@ -3,6 +3,7 @@ package eventlog
 import (
 	"context"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -15,6 +16,9 @@ type termTopic struct {
 	info       TopicInfo
 	partitions []*termPartition
 	seen       uint64 // the commit in which it was looked up last
+
+	// batchBytes is the size at which a batch is full. The goroutine that writes lowers it: see term_split.go.
+	batchBytes atomic.Int32
 }
 
 // termPartition numbers the batches of a term for a partition.
@@ -32,7 +36,11 @@ type termPartition struct {
 type termBatch struct {
 	partition *termPartition
 	batch     batch.Builder
-	base      *int64 // the offset of the first record, once it is written
+	base      *batchBase // valid once the batch is stored
+
+	stored  bool
+	refusal error      // set if the log has refused the batch for its size
+	rest    *termBatch // the next part of a batch that was split, or nil
 }
 
 // noProducer is the producer ID, the epoch and the sequence number of a batch outside transactions.
@@ -52,12 +60,28 @@ func (b *termBatch) seal(producer int64, epoch int16) []byte {
 
 // written notes where the log has put the batch.
 func (b *termBatch) written(base int64) {
-	*b.base = base
+	b.stored = true
+	b.base.offset = base
+	b.base.count = b.batch.Count()
 	b.partition.sequence = batch.AddSequence(b.partition.sequence, b.batch.Count())
+}
+
+// failed notes what the log has answered instead of storing the batch.
+func (b *termBatch) failed(err error) {
+	if tooLarge(err) {
+		b.refusal = err
+	}
 }
 
 // minCompress is how many bytes of a term's batch are worth compressing.
 const minCompress = 256
+
+// compress compresses a full batch, if the term's options ask for that.
+func (t *Term) compress(b *batch.Builder) {
+	if t.options.Compress {
+		t.packers.compress(b, batch.LZ4, minCompress)
+	}
+}
 
 // termWriter brings the records of one commit to the log. It is owned by the goroutine that
 // commits; the goroutine that writes ahead has the batches that it was given.
@@ -82,7 +106,7 @@ type aheadWrite struct {
 
 // place says where a record is: so many behind the first one of its batch.
 type place struct {
-	base  *int64
+	base  *batchBase
 	delta int32
 }
 
@@ -130,6 +154,7 @@ func (t *Term) lookUp(ctx context.Context, name string) (*termTopic, error) {
 	}
 	if topic == nil {
 		topic = &termTopic{info: info}
+		topic.batchBytes.Store(t.options.MaxBatchBytes)
 		t.topics[name] = topic
 	}
 	if info.ID != topic.info.ID {
@@ -153,10 +178,12 @@ func (t *termTopic) partition(n int32) *termPartition {
 
 // batchFor returns the batch that takes a record of a size.
 func (w *termWriter) batchFor(ctx context.Context, p *termPartition, size int) (*termBatch, error) {
-	most := int(w.term.options.MaxBatchBytes)
-	if size+batch.HeaderBytes > most {
+	if size+batch.HeaderBytes > int(w.term.options.MaxBatchBytes) {
 		return nil, sinkError(p.topic.info.Name, kerr.MessageTooLarge)
 	}
+
+	// A larger record gets a batch of its own, which the topic may still accept.
+	most := int(p.topic.batchBytes.Load())
 	if p.filled != nil && p.filled.batch.Size()+size > most || w.bytes > 0 && w.bytes+size > w.term.options.MaxBytes/2 {
 		if err := w.writeAhead(ctx); err != nil {
 			return nil, err
@@ -167,7 +194,7 @@ func (w *termWriter) batchFor(ctx context.Context, p *termPartition, size int) (
 		if !ok {
 			b = new(termBatch)
 		}
-		b.partition, b.base = p, new(int64)
+		b.partition, b.base = p, new(batchBase)
 		if w.written {
 			// There are many records, and growing step by step would copy them twice.
 			b.batch.Grow(min(most, w.term.options.MaxBytes/2/len(p.topic.partitions)))
@@ -187,7 +214,7 @@ func (w *termWriter) writeAhead(ctx context.Context) error {
 	w.ahead, w.written = a, true
 	go func() {
 		defer close(a.done)
-		a.err = w.term.log.write(ctx, a.batches, false)
+		a.err = w.term.write(ctx, a.batches, false)
 	}()
 	return nil
 }
@@ -197,9 +224,7 @@ func (w *termWriter) take() []*termBatch {
 	batches := w.filled
 	for _, b := range batches {
 		b.partition.filled = nil
-		if w.term.options.Compress {
-			w.term.packers.compress(&b.batch, batch.LZ4, minCompress)
-		}
+		w.term.compress(&b.batch)
 	}
 	w.filled, w.bytes = nil, 0
 	return batches
@@ -225,12 +250,12 @@ func (w *termWriter) end(ctx context.Context, last []Row) error {
 		return err
 	}
 	batches := w.take()
-	if err := w.term.log.write(ctx, batches, true); err != nil {
+	if err := w.term.write(ctx, batches, true); err != nil {
 		return err
 	}
 	w.release(batches)
 	for i, at := range w.places {
-		last[i].Offset = *at.base + int64(at.delta)
+		last[i].Offset = at.base.offsetOf(at.delta)
 	}
 	return nil
 }
