@@ -40,9 +40,6 @@ func (rn *Runner) followGrowth(ctx context.Context, s *source, info eventlog.Top
 	if err != nil {
 		return false, err
 	}
-	if first == nil {
-		return true, nil // the source is new
-	}
 
 	plan := s.plan.Load()
 	width := catalog.WidthOf(info)
@@ -57,9 +54,12 @@ func (rn *Runner) followGrowth(ctx context.Context, s *source, info eventlog.Top
 		}
 		err = rn.storeGrowth(ctx, grown, s.topic, first.Partitions, width, checkpoints)
 
-	case first.SettingsVersion > plan.version:
+	case first != nil && first.SettingsVersion > plan.version:
 		// Another node may have made step 2, and committed with the new number of partitions.
 		err = rn.Settings.CatchUp(ctx)
+	}
+	if err == nil {
+		err = rn.followEarlierGrowth(ctx, plan, first, info)
 	}
 	if err != nil {
 		return false, fmt.Errorf("cannot prepare the pipelines for the %d partitions of topic %s: %w", info.Partitions, s.topic, err)
@@ -71,6 +71,31 @@ func (rn *Runner) followGrowth(ctx context.Context, s *source, info eventlog.Top
 			"pipeline", name, "topic", s.topic, "partitions", info.Partitions)
 	}
 	return len(outdated) == 0, nil
+}
+
+// followEarlierGrowth makes step 2 for the pipelines of a plan that have yet to commit in first, which may be nil.
+// Their source may have grown between the apply and now.
+func (rn *Runner) followEarlierGrowth(ctx context.Context, plan *sourcePlan, first *recovery.Checkpoint, info eventlog.TopicInfo) error {
+	width := catalog.WidthOf(info)
+
+	var names []string
+	for _, d := range plan.pipelines {
+		course := rn.Settings.Course(d.Name)
+		committed := first != nil && slices.ContainsFunc(first.Pipelines, func(at recovery.PipelineClock) bool { return pipelines.NameOf(at.ID) == d.Name })
+		restored := course.Current.Written != nil // the backup says whether the run regroups
+		prepared := course.Widths[info.Name] == width
+		if !committed && !restored && !prepared && rn.growth.SuffersFromMoves(d, info.Name) {
+			names = append(names, d.Name)
+		}
+	}
+	if len(names) == 0 || !rn.Settings.Has(settings.SnapshotsReady) {
+		return nil
+	}
+
+	if hasGrown := predatesGrowth(first, info) || rn.growth.ShowsGrowth(ctx, info); !hasGrown {
+		return nil
+	}
+	return rn.storeGrowth(ctx, slices.Compact(names), info.Name, 0, width, nil)
 }
 
 // grownPipelines returns the names of the pipelines in a checkpoint, if the topic has gained partitions since.

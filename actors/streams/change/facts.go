@@ -74,6 +74,8 @@ type pending struct {
 	start     []int64        // the ends of the device log; nil unless def reads the devices
 	earlier   *earlierRuns   // nil if the definition is unchanged
 
+	grown map[string]settings.Width // see studyGrowth
+
 	unwritten []marks.Mark // set by the transaction: see absenceOf
 }
 

@@ -60,6 +60,9 @@ func (ed *Editor) keepOnce(ctx context.Context, a device.Audit, how How, defs []
 	}
 	for i := range changes {
 		ed.studyStamps(ctx, &changes[i])
+		if err := ed.studyGrowth(ctx, &changes[i]); err != nil {
+			return err
+		}
 	}
 
 	err = ed.Tables.PutWith(ctx, &a, uploads, func(values map[string][]byte, digests map[string]string) ([]settings.Entry, error) {
@@ -188,6 +191,7 @@ func (ed *Editor) addChange(ctx context.Context, tx *transaction, c *pending, d 
 	if err != nil {
 		return err
 	}
+	verdict.Course = ed.acrossGrowth(c, stored, verdict)
 	if err := ed.addRuns(tx, c, verdict.Course); err != nil {
 		return err
 	}

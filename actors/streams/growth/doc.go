@@ -18,6 +18,9 @@
 // input, the old run goes on with its state (see expired_input.go in package handover), and the status says
 // that moved keys are split. For the watermarks of the new partitions, see watermarks.go.
 //
+// A run that starts after a growth regroups from its start, if the source's oldest records show that
+// growth: see earlier.go. An apply looks at those records, and step 1 does for a pipeline without a checkpoint.
+//
 // A [Planner] makes steps 2 and 3, and package handover makes step 4. Package streams makes step 1 in
 // growth.go, and its growth_unmerged.go covers the queries that have no plan for several partitions.
 //

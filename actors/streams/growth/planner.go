@@ -27,13 +27,13 @@ const KeysMoveFor = 10 * time.Minute
 // widening is the growth of one source.
 type widening struct {
 	topic       string
-	before      int32                  // the old number of partitions
+	before      int32                  // the old number of partitions; 0 for a pipeline that has no checkpoint
 	width       settings.Width         // the new number
 	checkpoints []*recovery.Checkpoint // of the old partitions
 }
 
 // Entries returns the settings of step 2 for one pipeline, whose source had a number of partitions
-// before. It returns none if another node has made the step. A pipeline that is not affected only notes the
+// before, or 0 and no checkpoints if the pipeline has not committed yet. It returns none if another node has made the step. A pipeline that is not affected only notes the
 // growth, because a later edit may have to regroup.
 func (pl *Planner) Entries(values map[string][]byte, name, topic string, before int32, width settings.Width, checkpoints []*recovery.Checkpoint) ([]settings.Entry, error) {
 	var stored pipelines.Definition
@@ -64,8 +64,7 @@ func (pl *Planner) Entries(values map[string][]byte, name, topic string, before 
 		pl.inheritWatermarks(&course, stored, w)
 	}
 	if effect.splitsKeys && !effect.unmerged { // an unmerged pipeline has its own warning
-		reach.NoteGap(&course, pl.Group.Now(), pl.catalog.Plan(&stored),
-			"topic %s has gained partitions, and a query with TIMESTAMP BY … OVER that accepts late records cannot merge them; in the open windows, %s", topic, SplitKeys)
+		pl.noteSplitKeys(&course, &stored, topic)
 	}
 	if effect.changesPlan {
 		pl.changePlan(&course, name, stored, w)
@@ -75,6 +74,12 @@ func (pl *Planner) Entries(values map[string][]byte, name, topic string, before 
 
 	e, err := course.Entry(name)
 	return []settings.Entry{e}, err
+}
+
+// noteSplitKeys adds the warning for a definition that cannot regroup.
+func (pl *Planner) noteSplitKeys(course *settings.Course, d *pipelines.Definition, topic string) {
+	reach.NoteGap(course, pl.Group.Now(), pl.catalog.Plan(d),
+		"topic %s has gained partitions, and a query with TIMESTAMP BY … OVER that accepts late records cannot merge them; in the open windows, %s", topic, SplitKeys)
 }
 
 // effects says what a growth does to a pipeline.

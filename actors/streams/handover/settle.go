@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/actors/streams/growth"
 	"github.com/gemello/gemello/actors/streams/reach"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -42,6 +43,9 @@ func (st *Steerer) settle(ctx context.Context, course *settings.Course, d *pipel
 	if err != nil || justBegun {
 		return justBegun, err
 	}
+	if unread, err := st.hasUnreadMoves(ctx, course, cores); err != nil || unread {
+		return false, err
+	}
 	nextRun := st.Settings.Version() + 1
 	return endRegrouping(course, d, queries, cores, st.Group.Now(), nextRun), nil
 }
@@ -75,10 +79,48 @@ func (st *Steerer) hasUnread(ctx context.Context, core *streams.CommittedCore, e
 	return r != nil, err
 }
 
+// keysSettle returns the time from which all producers know the new partitions of a regrouping run's source.
+func keysSettle(course *settings.Course) time.Time {
+	since := course.Switched
+	if course.Grew.After(since) {
+		since = course.Grew // the run has regrouped from its start, or has met another growth
+	}
+	return since.Add(growth.KeysMoveFor)
+}
+
+// hasUnreadMoves reports whether the keys of a source may still move, in the present or in a backlog that a core
+// has yet to read. A run that starts at the oldest record can take hours to reach the growth.
+func (st *Steerer) hasUnreadMoves(ctx context.Context, course *settings.Course, cores []streams.CommittedCore) (bool, error) {
+	settled := keysSettle(course)
+	switch {
+	case !course.Current.Regroups || course.KeysMoved != nil:
+		return false, nil
+	case st.Group.Now().Before(settled):
+		return true, nil
+	}
+
+	ranges := catalog.LogRanges{}
+	for _, core := range cores {
+		if st.catalog.IsShuffle(core.Topic) {
+			continue
+		}
+		there, err := ranges.Of(ctx, st.Log, core.Topic)
+		if err != nil {
+			return false, err
+		}
+
+		next, err := st.catalog.OldestArrival(ctx, core.Topic, core.Partition, eventlog.Range{Start: core.Offset, Stable: there[core.Partition].Stable})
+		if err != nil || next < windows.TickOf(settled) {
+			return true, err
+		}
+	}
+	return false, nil
+}
+
 // endRegrouping makes step 4 of package growth for a course whose only run has caught up, and reports whether
 // the course has changed. number is that of the next run.
 func endRegrouping(course *settings.Course, d *pipelines.Definition, queries []*sql.Query, cores []streams.CommittedCore, now time.Time, number uint64) bool {
-	if !course.Current.Regroups || now.Sub(course.Switched) < growth.KeysMoveFor {
+	if !course.Current.Regroups || now.Before(keysSettle(course)) {
 		return false
 	}
 
