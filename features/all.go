@@ -55,6 +55,7 @@ func All(o Options) []hub.Feature {
 		outputs delivery.Exports
 		types   devicetypes.Exports
 		rules   alarms.Exports
+		repairs repair.Exports
 	)
 
 	return []hub.Feature{
@@ -65,13 +66,13 @@ func All(o Options) []hub.Feature {
 		pubsub.Feature(&broker, o.MQTT), // before delivery, whose MQTT sinks need the broker
 		schemaregistry.Feature(),
 		delivery.Feature(&outputs, delivery.Needs{MQTT: broker.Publisher, Announcer: rules.Announcer, Fields: types.Fields, Units: types.Units}, o.Sink),
-		history.Feature(history.Needs{Types: types.Stored, Fields: types.Fields}, o.History),
+		history.Feature(history.Needs{Types: types.Stored, Fields: types.Fields, Doubts: repairs.Doubts}, o.History),
 		dashboards.Feature(),
 		sso.Feature(),
 		sensors.Feature(),
 		devicetypes.Feature(&types), // this and the following features need Parts.Past, which history sets
 		alarms.Feature(&rules, alarms.Needs{SinkProblems: outputs.SinkProblems, RuleWarnings: types.RuleWarnings, Units: types.Units}, o.Alarms),
 		postgres.Feature(),
-		repair.Feature(repair.Needs{Types: types.Stored}, o.Repairs),
+		repair.Feature(&repairs, repair.Needs{Types: types.Stored}, o.Repairs),
 	}
 }

@@ -51,6 +51,9 @@ func (b *binder) scan(item *syntax.SourceItem) *relation {
 			}
 		}
 		add(Column{Name: syntax.MeasuredText, Type: syntax.TypeTimestamp, Path: []string{syntax.MeasuredColumn}}, true)
+		if source != DevicesSource {
+			add(Column{Name: StateColumn, Type: syntax.TypeText}, true)
+		}
 	}
 	if b.postgres {
 		fields.x, fields.hidden = nil, true

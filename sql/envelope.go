@@ -48,6 +48,8 @@ type Envelope struct {
 	Measured windows.Tick
 	// WindowEnd is the time in the label of a window's row, or 0. Only pipelines use it.
 	WindowEnd windows.Tick
+	// State is the column $state of a window's row, or "". Only queries over the past use it.
+	State string
 	// Share is the part of its record's text that an event has, if the record holds several
 	// events, and 0 otherwise. The event gets that part of the work that a record may take.
 	Share float64
@@ -77,6 +79,7 @@ const (
 	// queries with SELECT * must stay the same.
 	builtinHubCreated
 	builtinMeasured // no member of IoTHub, and not a part of *
+	builtinState    // likewise; only in the topics of a query over the past
 )
 
 var builtinNames = map[builtin]string{
@@ -94,6 +97,7 @@ var builtinNames = map[builtin]string{
 	builtinHubStream:      "StreamId",
 	builtinHubCreated:     "CreationTimeUtc",
 	builtinMeasured:       syntax.MeasuredText,
+	builtinState:          StateColumn,
 }
 
 // Builtin is a column that the hub supplies beside the fields of the payload.
@@ -171,6 +175,8 @@ func (e *Envelope) column(b builtin) windows.Value {
 		}
 	case builtinMeasured:
 		return windows.DatetimeOf(e.Time())
+	case builtinState:
+		return textOrNull(e.State)
 	case builtinHub:
 		o := &windows.Object{}
 		for _, m := range [...]builtin{builtinHubMessage, builtinHubCorrelation, builtinHubDevice,

@@ -15,6 +15,9 @@ type wanted map[int][]string
 // senderInput is the key in wanted of the ID of the device that sent a record.
 const senderInput = -1
 
+// memberInput returns the key in wanted of a field of a topic's records.
+func memberInput(field int) int { return senderInput - 1 - field }
+
 // and returns what must hold if both w and other hold.
 func (w wanted) and(other wanted) wanted {
 	both := wanted{}
@@ -43,7 +46,7 @@ func (w wanted) or(other wanted) wanted {
 }
 
 // inputOf reports whether an expression is the sender or a column of the input's rows, either directly
-// or as a group key. It returns senderInput or the index of that column.
+// or as a group key. It returns senderInput or the index of that column. In a topic, any member counts too.
 func (q *Query) inputOf(v *code) (input int, ok bool) {
 	if v.key > 0 && v.key <= len(q.Keys) {
 		if s, ok := q.Operator.(Session); ok && s.By != nil && !slices.Contains(s.By, v.key-1) {
@@ -55,7 +58,10 @@ func (q *Query) inputOf(v *code) (input int, ok bool) {
 		return v.input - 1, v.input > 0
 	}
 	f := &q.fields[v.column-1]
-	return senderInput, q.messages && len(f.path) == 0 && (f.builtin == builtinDevice || f.builtin == builtinHubDevice)
+	if !q.messages {
+		return memberInput(v.column - 1), f.builtin == noBuiltin && len(f.path) == 1
+	}
+	return senderInput, len(f.path) == 0 && (f.builtin == builtinDevice || f.builtin == builtinHubDevice)
 }
 
 // want notes what a condition requires of the query's inputs, for [Senders] and Query.mixesDevices.
@@ -129,6 +135,29 @@ func Senders(queries []*Query) (ids []string, limited bool) {
 	}
 	ids, limited = all[senderInput]
 	return ids, limited
+}
+
+// WantedValues returns the only strings that a member can have in those records of a topic that affect the rows of
+// some finite queries, in order. It returns false if the member can have any value.
+func WantedValues(queries []*Query, topic, member string) (values []string, limited bool) {
+	all := wanted{0: {}}
+	for _, q := range queries {
+		q.eachWanted(nil, func(leaf *Query, w wanted) {
+			if leaf.Source != topic {
+				return
+			}
+
+			ofLeaf := wanted{}
+			for i, f := range leaf.fields {
+				if values, ok := w[memberInput(i)]; ok && syntax.EqualNames(f.path[0], member) {
+					ofLeaf[0] = values
+				}
+			}
+			all = all.or(ofLeaf)
+		})
+	}
+	values, limited = all[0]
+	return values, limited
 }
 
 // eachWanted passes what is wanted of the query's output columns down its tree, and calls visit with what

@@ -103,6 +103,12 @@ func (q *Query) checkStoredFields() error {
 	return nil
 }
 
+// ReadsField reports whether the script reads a member of the devices' messages. The name $time stands for
+// the time of measurement.
+func (p *RepairPlan) ReadsField(name string) bool {
+	return slices.ContainsFunc(p.leaves, func(leaf *Query) bool { return leaf.FromDevices && leaf.ReadsMember(name) })
+}
+
 // CheckEnrichments returns an error like that of [RepairPlanOf] if the script reads one of the hub's
 // message enrichments, whose keys are given.
 func (p *RepairPlan) CheckEnrichments(keys []string) error {

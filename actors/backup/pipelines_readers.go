@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
-	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
 )
@@ -44,7 +43,7 @@ func markReaders(defs []pipelines.Definition, positions map[string]*position, no
 				continue
 			}
 
-			passed := q.loseInput(losses[next], now)
+			passed := q.loseInput(losses[next])
 			known := slices.ContainsFunc(losses, func(l lostRows) bool { return l.writer == passed.writer && l.topic == passed.topic })
 			if !known {
 				losses = append(losses, passed)
@@ -78,7 +77,7 @@ func (q restoredQuery) ownLoss(now time.Time) (lostRows, bool) {
 }
 
 // loseInput notes that a source of the query lacks rows, and returns what the query's own topic lacks as a result.
-func (q restoredQuery) loseInput(input lostRows, now time.Time) lostRows {
+func (q restoredQuery) loseInput(input lostRows) lostRows {
 	output := lostRows{writer: input.writer, topic: q.plan.Into, rows: input.rows}
 	if !q.plan.KeepsState() { // its rows are missing, but never partial
 		return output
@@ -86,7 +85,6 @@ func (q restoredQuery) loseInput(input lostRows, now time.Time) lostRows {
 
 	output.rows.Until = lastAffectedRow(q.plan, input.rows.Until)
 	q.at.markRows(q.index, windows.UpTo(output.rows.Until))
-	q.at.holes = append(q.at.holes, settings.Hole{Span: input.rows, Topic: input.topic, Restored: now.UTC()})
 	q.at.lose("the rows that pipeline %s had yet to write", input.writer)
 	return output
 }

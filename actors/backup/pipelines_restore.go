@@ -82,5 +82,5 @@ func (r *restorer) restorePipelines(ctx context.Context) error {
 		r.settings = append(r.settings, entries...)
 	}
 
-	return r.restoreStamps()
+	return r.restoreStamps(ctx)
 }

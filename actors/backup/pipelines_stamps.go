@@ -1,7 +1,9 @@
 package backup
 
 import (
+	"context"
 	"encoding/json"
+	"maps"
 	"slices"
 	"time"
 
@@ -10,11 +12,12 @@ import (
 	"github.com/gemello/gemello/actors/streams/reach"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/reasons"
 	"github.com/gemello/gemello/windows/rowid"
 )
 
 // restoreStamps gives the restored pipelines new stamps, because a sink's database may have kept their rows.
-func (r *restorer) restoreStamps() error {
+func (r *restorer) restoreStamps(ctx context.Context) error {
 	values := r.settingValues()
 	for _, name := range r.Plan.pipelines {
 		var d pipelines.Definition
@@ -22,7 +25,11 @@ func (r *restorer) restoreStamps() error {
 			continue // the node reports the damaged definition
 		}
 
-		entries, err := restoredStamps(&d, values[settings.PipelineStamps+name], r.Plan.positions[name], r.Now)
+		hasRows := func(topic string) bool {
+			retained, err := r.Log.Offsets(ctx, topic)
+			return err == nil && hasRecords(retained)
+		}
+		entries, err := restoredStamps(&d, values[settings.PipelineStamps+name], r.Plan.positions[name], hasRows, r.Now)
 		if err != nil {
 			return err
 		}
@@ -32,8 +39,8 @@ func (r *restorer) restoreStamps() error {
 }
 
 // restoredStamps returns the stamps of a restored pipeline, given their value in the backup. That value and
-// the pipeline's restored position may be nil.
-func restoredStamps(d *pipelines.Definition, value []byte, at *position, now time.Time) ([]settings.Entry, error) {
+// the pipeline's restored position may be nil. hasRows reports whether a result topic has outlasted the hub.
+func restoredStamps(d *pipelines.Definition, value []byte, at *position, hasRows func(topic string) bool, now time.Time) ([]settings.Entry, error) {
 	queries, _ := pipelines.Compile(d, true) // a pipeline that does not compile writes nothing
 	if !reach.HasLabels(queries) {
 		return nil, nil
@@ -47,6 +54,7 @@ func restoredStamps(d *pipelines.Definition, value []byte, at *position, now tim
 	if n := len(stamps.Runs); n > 0 {
 		copy(run.Queries, stamps.Runs[n-1].Queries)
 	}
+	lost := map[string]windows.Span{} // the ends of the windows that each topic lacks
 	for i, q := range queries {
 		// No restore keeps the device log, and the earlier hub may have gone on writing until now.
 		readsDevices := slices.ContainsFunc(sql.Leaves(q.Parts()), func(leaf *sql.Query) bool { return leaf.FromDevices })
@@ -55,13 +63,49 @@ func restoredStamps(d *pipelines.Definition, value []byte, at *position, now tim
 			run.Queries[i] = rowid.Stamp{Missed: new(windows.TickOf(now))}
 		}
 		run.Queries[i].Version = stamps.Newest
+
+		if q.FollowsWindow() {
+			lost[q.Into] = lost[q.Into].Join(lostEnds(q, at.writtenUpTo(i), readsDevices || hasPartialRows, hasRows(q.Into), now))
+		}
 	}
 
-	if at != nil {
-		stamps.Holes = append(stamps.Holes, at.holes...)
+	for _, topic := range slices.Sorted(maps.Keys(lost)) {
+		if !lost[topic].IsEmpty() {
+			stamps.AddNote(settings.Note{Topic: topic, Ends: lost[topic], Cause: reasons.Restored})
+		}
 	}
 	stamps.Add(run, 0)
 
 	e, err := stamps.Entry(d.Name)
 	return []settings.Entry{e}, err
+}
+
+// lostEnds returns the ends of the windows that a restored query's topic lacks, or has only in part. The query had
+// written the windows up to written at the backup. lostState says that its open windows are gone.
+func lostEnds(q *sql.Query, written windows.Tick, lostState, hasRows bool, now time.Time) windows.Span {
+	ends := windows.UpTo(windows.TickOf(now))
+	if lostState {
+		ends.Until = max(ends.Until, lastAffectedRow(q, ends.Until))
+	}
+
+	switch {
+	case !hasRows: // a backup has no results
+		return ends
+	case lostState:
+		ends.After = written
+		return ends
+	}
+	return windows.Span{} // the query reads its open windows again
+}
+
+// writtenUpTo returns the time up to which a query had written its rows at the backup, or Unset if that is not
+// known. The position may be nil.
+func (at *position) writtenUpTo(query int) windows.Tick {
+	switch {
+	case at == nil || query >= len(at.Queries):
+		return windows.Unset
+	case at.Queries[query].Open != nil:
+		return at.Queries[query].Open.After
+	}
+	return at.written[query]
 }

@@ -45,7 +45,7 @@ type position struct {
 	Inexact  bool              `json:"inexact,omitempty"`  // a partition had no complete checkpoint of the run
 	Twins    bool              `json:"twins,omitempty"`    // the rows of windows depend on twins
 
-	holes []settings.Hole // that markReaders has found
+	written []windows.Tick // Course.Current.Written as the backup has it, which the restore changes
 }
 
 // queryState describes one query of a pipeline in a backup.
@@ -67,6 +67,8 @@ func parsePosition(value []byte) (*position, error) {
 	case len(at.Course.Current.Written) != len(at.Queries):
 		return nil, errors.New("the position does not have a time for each query")
 	}
+
+	at.written = slices.Clone(at.Course.Current.Written)
 	return at, nil
 }
 

@@ -32,15 +32,12 @@ type Stamps struct {
 	Written map[string]windows.Span `json:"written,omitempty"`
 	// Read is the latest event time of the input before the last change.
 	Read *windows.Tick `json:"read,omitempty"`
-	// Holes has the rows that restores have kept other pipelines from writing to this pipeline's sources.
+	// Meanings says how the rows of each topic were computed when the pipeline was deleted.
+	Meanings map[string]Meaning `json:"meanings,omitempty"`
+	// Notes has the changes that have put rows in doubt.
+	Notes []Note `json:"notes,omitempty"`
+	// Holes is only in the stamps of earlier releases.
 	Holes []Hole `json:"holes,omitempty"`
-}
-
-// Hole is a span of rows that a topic may lack since a restore.
-type Hole struct {
-	windows.Span
-	Topic    string    `json:"topic"`
-	Restored time.Time `json:"restored"`
 }
 
 // StampedRun has a stamp for each query of the runs from Number on.

@@ -20,7 +20,6 @@ type Closure struct {
 	Run        settings.Run
 	// Stamp is the greatest stamp that any run of the pipeline has had.
 	Stamp uint64
-	Holes []settings.Hole // in the pipeline's sources
 	// Closed is the time up to which all rows are committed, and no run will write or revise a row. It is
 	// Unset until every partition has a watermark. An idle pipeline advances only for [Runner.AwaitClosed].
 	Closed windows.Tick
@@ -29,8 +28,6 @@ type Closure struct {
 	Due windows.Tick
 	// Followed are the sources whose writers all queries of the current run follow in a chain.
 	Followed []string
-	// Writers names the pipeline that writes a followed source, unless several pipelines do.
-	Writers map[string]string
 }
 
 // Closed returns the Closure of a pipeline. It goes by the checkpoints that every node follows. The error
@@ -48,7 +45,7 @@ func (rn *Runner) Closed(ctx context.Context, name string) (Closure, error) {
 	current, now := outputs[len(outputs)-1], windows.TickOf(rn.Group.Clocks().Stamp)
 	closure := Closure{Definition: current.def, Run: current.run, Closed: windows.MaxTick, Due: now}
 	stamps := settings.ParseStamps(rn.Settings.Get(settings.PipelineStamps + name))
-	closure.Stamp, closure.Holes = stamps.Newest, stamps.Holes
+	closure.Stamp = stamps.Newest
 	for _, o := range outputs {
 		own := output{def: o.def, run: o.run, topics: o.topics, index: o.index, query: o.query} // o.ids belongs to FollowChains
 		w, err := rn.committedWatermark(ctx, c, &own)
@@ -63,13 +60,6 @@ func (rn *Runner) Closed(ctx context.Context, name string) (Closure, error) {
 	}
 	closure.Due = max(closure.Due, closure.Closed)
 	closure.Followed = c.followedSources(current)
-	closure.Writers = map[string]string{}
-	for _, topic := range closure.Followed {
-		writers := c.writers[topic]
-		if len(writers) > 0 && !slices.ContainsFunc(writers, func(w *output) bool { return w.def.Name != writers[0].def.Name }) {
-			closure.Writers[topic] = writers[0].def.Name
-		}
-	}
 	return closure, nil
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/actors/partition/marks"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams/metrics"
@@ -37,11 +38,13 @@ type pipelinesCore struct {
 	schemas  schemaReaders
 	switched switched
 	skipped  skipTally
-	weeks    remarkWeeks
-	chain    chainState
-	sighting clockSighting
-	directed *sourcePlan // whose duties the core has
-	lanes    map[*pipelines.Feed]*lane
+	// unstoredLosses are the marks that Take has yet to store.
+	unstoredLosses []marks.Mark
+	weeks          remarkWeeks
+	chain          chainState
+	sighting       clockSighting
+	directed       *sourcePlan // whose duties the core has
+	lanes          map[*pipelines.Feed]*lane
 
 	now      func() time.Time
 	began    time.Time     // when the records at hand were begun; zero: there are none

@@ -69,6 +69,8 @@ type Pipeline struct {
 	SnapshotBytes int64 `json:"snapshotBytes,omitempty"`
 	// Repairs is nil if the pipeline has had nothing to repair.
 	Repairs *RepairStatus `json:"repairs,omitempty"`
+	// Doubts has the doubtful windows of its result tables, apart from those that the owner has accepted.
+	Doubts []DoubtfulWindows `json:"doubts,omitempty"`
 	// Changes, Starts and WarningDetails are only in the answer of Apply. Remarks has the warnings as text.
 	Changes        []string           `json:"changes,omitempty"`
 	Starts         []PipelineStart    `json:"starts,omitempty"`

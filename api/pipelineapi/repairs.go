@@ -11,11 +11,11 @@ import (
 type Repairs interface {
 	// Request stores and audits a request. It does not wait for the repair.
 	Request(ctx context.Context, pipeline string, r RepairRequest, by device.Audit) (Repair, error)
-	// Describe adds the state of their repairs to pipelines, and the remarks that follow from that state.
+	// Describe adds the state of their repairs and their doubtful windows to pipelines, and the remarks that follow.
 	Describe(ctx context.Context, pipelines []Pipeline)
 }
 
-// RepairRequest asks for the repair of the windows in a range of event time.
+// RepairRequest asks for the repair of the windows in a range of event time, or of the doubtful windows.
 type RepairRequest struct {
 	From time.Time `json:"from"`
 	To   time.Time `json:"to"` // zero stands for the present
@@ -23,6 +23,13 @@ type RepairRequest struct {
 	DryRun bool `json:"dryRun,omitempty"`
 	// PresentTwins joins all readings with today's twins.
 	PresentTwins bool `json:"presentTwins,omitempty"`
+	// Doubtful asks for the doubtful windows of the pipeline and of the chain behind it. The hub then sets the range.
+	Doubtful bool `json:"doubtful,omitempty"`
+	// Accept, with Doubtful, leaves the rows as they are, and ends their warnings.
+	Accept bool `json:"accept,omitempty"`
+	// Force lets a repair of the doubtful windows empty values and withdraw rows. It also lets any repair replace
+	// rows that may have counted late readings which were lost afterwards.
+	Force bool `json:"force,omitempty"`
 }
 
 // The states of a [Repair].
@@ -44,6 +51,12 @@ type Repair struct {
 	RepairResult
 	// OpenFrom is the end of the range's first window that was still open when the repair was done.
 	OpenFrom time.Time `json:"openFrom,omitzero"`
+	// Chain names the pipelines further down that have a request with the same ID, in the order of their repairs.
+	Chain []string `json:"chain,omitempty"`
+	// Accepted counts the ranges of windows that the request has accepted.
+	Accepted int `json:"accepted,omitempty"`
+	// Totals has the numeric columns of the compared rows.
+	Totals []ColumnTotal `json:"totals,omitempty"`
 }
 
 // RepairResult says what repairs have done with the rows that they compared.
@@ -53,13 +66,43 @@ type RepairResult struct {
 	Withdrawn int64      `json:"withdrawn"`
 	Unchanged int64      `json:"unchanged"`
 	Kept      []KeptRows `json:"kept,omitempty"`
+	// Incomplete counts the added and changed rows that lack some input, and Emptied the values that have become NULL.
+	Incomplete int64 `json:"incomplete,omitempty"`
+	Emptied    int64 `json:"emptied,omitempty"`
 	// Warnings describe the input that was not used as it was sent.
 	Warnings []string `json:"warnings,omitempty"`
 }
 
+// ColumnTotal is the sum of a numeric column over the rows that a request has compared.
+type ColumnTotal struct {
+	Table  string  `json:"table"`
+	Column string  `json:"column"`
+	Before float64 `json:"before"`
+	After  float64 `json:"after"`
+}
+
+// DoubtfulWindows are windows of a result table whose rows may be wrong or missing.
+type DoubtfulWindows struct {
+	Table  string `json:"table"`
+	Device string `json:"device,omitempty"` // empty for all devices
+	// From and To enclose the ends of the windows. From is zero if the windows begin with the table.
+	From  time.Time `json:"from,omitzero"`
+	To    time.Time `json:"to"`
+	State string    `json:"state"` // pending, outdated or incomplete
+	// Cause and Obstacle are codes. Obstacle is set if a repair has kept the rows. Reason has both in words.
+	Cause    string `json:"cause"`
+	Obstacle string `json:"obstacle,omitempty"`
+	Reason   string `json:"reason"` // can follow "because"
+	// Pipeline has the doubt in its own set. It can be a pipeline further up the chain.
+	Pipeline string `json:"pipeline"`
+	Remedy   string `json:"remedy"` // wait, reread, repair, force or accept
+	Command  string `json:"command"`
+}
+
 // KeptRows reports windows that could not be repaired, and whose rows therefore stay as they are.
 type KeptRows struct {
-	Reason string `json:"reason"` // can follow "because"
+	Reason string `json:"reason"`         // can follow "because"
+	Code   string `json:"code,omitempty"` // of the reason
 	// From and To enclose the ends of the windows.
 	From time.Time `json:"from"`
 	To   time.Time `json:"to"`

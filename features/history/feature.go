@@ -27,6 +27,7 @@ import (
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/doubts"
 )
 
 // scratchDir is the directory in the data directory for files that are useless after a restart.
@@ -41,6 +42,8 @@ type Needs struct {
 	Types func() pastsql.Types
 	// Fields returns the fields of all device types.
 	Fields func() []history.Field
+	// Doubts returns the doubtful windows of a topic.
+	Doubts func(ctx context.Context, topic string) (doubts.Table, error)
 }
 
 // Feature returns the feature that keeps and reads the history. If adapt is not nil, it changes the

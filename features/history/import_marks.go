@@ -2,18 +2,16 @@ package history
 
 import (
 	"context"
-	"fmt"
 	"slices"
-	"time"
 
 	"github.com/gemello/gemello/actors/partition/marks"
 	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/features/history/recorder"
 	"github.com/gemello/gemello/features/history/witness"
 	"github.com/gemello/gemello/hub"
-	"github.com/gemello/gemello/internal/duration"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/reasons"
 )
 
 // importReaders returns the pipelines whose rows an import corrects.
@@ -55,33 +53,30 @@ func appendMarks(ctx context.Context, p *hub.Parts, at int64, spans []recorder.D
 	return nil
 }
 
-// marksOf returns the marks for those readings of an import that are within a pipeline's setting repair.
-func marksOf(r *catalog.Repairable, imported int64, spans []recorder.DeviceSpan) (list []marks.Mark) {
-	oldest := windows.TickOfMillis(imported) - r.Repair
+// marksOf returns the marks for some readings that were added or changed at a time. Those that are older than the
+// pipeline's setting repair only put their rows in doubt.
+func marksOf(r *catalog.Repairable, at int64, spans []recorder.DeviceSpan) (list []marks.Mark) {
+	oldest := windows.TickOfMillis(at) - r.Repair
 	for _, s := range spans {
-		m := marks.Mark{Pipeline: r.Name, Events: s.Common(windows.Since(oldest))}
+		recent := markOf(r, s)
+		recent.Events = s.Common(windows.Since(oldest))
 		if r.OwnTime { // only the query knows the event times
-			m.Events = windows.Between(oldest, s.Last()+r.Early)
+			recent.Events = windows.Between(oldest, s.Last()+r.Early)
 		}
-		if r.Plan.PerDevice {
-			m.Device = s.Device
-		}
-		if !m.Events.IsEmpty() {
-			list = append(list, m)
-		}
+
+		older := markOf(r, s)
+		older.Events = s.Common(windows.UpTo(oldest - 1))
+		older.Cause = reasons.BeyondRepair
+
+		list = append(list, recent, older)
 	}
-	return slices.Compact(list)
+	return slices.Compact(slices.DeleteFunc(list, func(m marks.Mark) bool { return m.Events.IsEmpty() }))
 }
 
-// Warnings implements editapi.Editor.
-func (e editor) Warnings(oldest, now time.Time) (list []string) {
-	readers, _ := importReaders(e.p) // the import has reported the error
-	for i := range readers {
-		r := &readers[i]
-		if repair := r.Repair.Duration(); now.Sub(oldest) > repair {
-			list = append(list, fmt.Sprintf("some readings are too old to correct the rows of pipeline %s, whose setting repair is %s; to correct those rows, run 'gemello pipeline repair %[1]s --from %[3]s'",
-				r.Name, duration.Format(repair), oldest.UTC().Format(time.RFC3339)))
-		}
+func markOf(r *catalog.Repairable, s recorder.DeviceSpan) marks.Mark {
+	m := marks.Mark{Pipeline: r.Name, Events: s.Span}
+	if r.Plan.PerDevice {
+		m.Device = s.Device
 	}
-	return list
+	return m
 }

@@ -8,12 +8,15 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/lead"
+	"github.com/gemello/gemello/actors/partition/marks"
 	"github.com/gemello/gemello/features/history/deletions"
 	"github.com/gemello/gemello/features/history/recorder"
 	"github.com/gemello/gemello/features/history/rewrite"
 	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/reasons"
 )
 
 // rewriter implements pastsql.Rewriter.
@@ -58,22 +61,46 @@ func (w *rewriter) announce(ctx context.Context, spans []recorder.DeviceSpan) er
 	return appendMarks(ctx, w.p, w.p.Past.Now().UnixMilli(), spans)
 }
 
-func (w *rewriter) Followers() map[string][]string {
-	readers, _ := importReaders(w.p) // the rewrite reports the error
-	all := map[string][]string{}
-	for i := range readers {
-		all[readers[i].Name] = w.p.Actors.FieldsRead(&readers[i].Definition)[history.Devices]
+// NoteRemovals implements [pastsql.Rewriter].
+func (w *rewriter) NoteRemovals(ctx context.Context, removals []pastsql.Removal) error {
+	if err := w.p.Actors.SharedSettings().CatchUpShared(ctx); err != nil {
+		return err
 	}
-	return all
+	readers, err := importReaders(w.p)
+	if err != nil {
+		return err
+	}
+
+	var set marks.Set
+	for i := range readers {
+		r := &readers[i]
+		for _, removal := range removals {
+			if !r.Plan.ReadsField(removal.Field) {
+				continue
+			}
+
+			m := markOf(r, recorder.DeviceSpan{Device: removal.Device, Span: removal.Times})
+			m.Cause = reasons.ValuesRemoved
+			if r.OwnTime { // only the query knows the event times
+				m.Events = m.Events.Widen(r.Repair, r.Early)
+			}
+			set.Add(m)
+		}
+	}
+
+	if list := set.Take(); len(list) > 0 {
+		return w.p.Actors.Catalog.AppendMarks(ctx, list)
+	}
+	return nil
 }
 
+// RepairAdvice implements [pastsql.Rewriter]. A pipeline with the setting repair knows its outdated rows itself.
 func (w *rewriter) RepairAdvice(changed windows.Span) (list []string) {
 	all, _ := w.p.Actors.Catalog.Repairables() // the rewrite has reported the error
 	oldest := time.UnixMilli(changed.FromMillis() - 1)
 	for i := range all {
 		r := &all[i]
-		follows := r.Repair > 0 && w.p.Past.Now().Sub(oldest) <= r.Repair.Duration()
-		if !changed.IsZero() && !follows && slices.Contains(r.Sources, history.Devices) {
+		if !changed.IsZero() && r.Repair == 0 && slices.Contains(r.Sources, history.Devices) {
 			list = append(list, fmt.Sprintf("pipeline %s may have rows from the old readings that it does not repair by itself; to correct them, run 'gemello pipeline repair %[1]s --from %s'",
 				r.Name, oldest.UTC().Format(time.RFC3339)))
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/features/repair/follower"
 	"github.com/gemello/gemello/features/repair/leader"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/pastsql"
@@ -16,6 +17,7 @@ import (
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sql/past/recompute"
 	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/windows/doubts"
 )
 
 // Needs is what the feature uses of other features. All fields are required.
@@ -24,9 +26,20 @@ type Needs struct {
 	Types func() pastsql.Types
 }
 
+// Exports is what the feature offers to other features. The feature fills it in each time it opens.
+type Exports struct{ doubts *follower.Follower }
+
+// Doubts returns the doubtful windows of a topic. An edge gateway has none.
+func (e *Exports) Doubts(ctx context.Context, topic string) (doubts.Table, error) {
+	if e.doubts == nil {
+		return doubts.Table{}, nil
+	}
+	return e.doubts.Of(ctx, topic)
+}
+
 // Feature returns the feature that repairs the rows of pipelines. If adapt is not nil, it changes the options
 // of the leader, for a fault test.
-func Feature(needs Needs, adapt func(*leader.Options)) hub.Feature {
+func Feature(exports *Exports, needs Needs, adapt func(*leader.Options)) hub.Feature {
 	return hub.Feature{Name: "repairs", Topics: topics, Open: func(p *hub.Parts) (*hub.Hooks, error) {
 		o := options(p, needs)
 		if adapt != nil {
@@ -36,11 +49,18 @@ func Feature(needs Needs, adapt func(*leader.Options)) hub.Feature {
 		hooks := &hub.Hooks{AdminRoutes: func(a *api.Admin) []rest.Route {
 			return handlers{service: s, permit: a.Permit, now: o.Now}.routes()
 		}}
-		if !p.IsGateway() {
-			p.Lead(lead.Job{Name: "repairs", Run: s.Lead, OnPartitionZero: true})
-			hooks.Repairs = s
-			hooks.Calls = s.Calls()
+		if p.IsGateway() {
+			return hooks, nil
 		}
+
+		if p.Registerer != nil {
+			if err := p.Registerer.Register(o.Doubts.Collector()); err != nil {
+				return nil, err
+			}
+		}
+		*exports = Exports{doubts: o.Doubts}
+		p.Lead(lead.Job{Name: "repairs", Run: s.Lead, OnPartitionZero: true})
+		hooks.Repairs, hooks.Calls, hooks.Run = s, s.Calls(), o.Doubts.Run
 		return hooks, nil
 	}}
 }
@@ -66,11 +86,13 @@ func options(p *hub.Parts, needs Needs) leader.Options {
 			}
 			return recompute.Compile(d, known)
 		},
-		Compute: func(c *recompute.Pipeline, ctx context.Context, piece recompute.Piece, with recompute.Options, emit func(recompute.Change) error) (recompute.Outcome, error) {
+		Compute: (*recompute.Pipeline).Run,
+		Doubts:  follower.New(follower.Options{Log: p.Log, Hub: p.Config.Hub, Settings: p.Actors.SharedSettings(), Now: p.Past.Now, Logger: p.Logger}),
+		TypeUses: func(reads func(field string) bool) []pastsql.TypeUse {
 			if types := needs.Types(); types != nil {
-				with.Past.Outdated = types.Outdated
+				return types.Uses(reads)
 			}
-			return c.Run(ctx, piece, with, emit)
+			return nil
 		},
 		Now: p.Past.Now, Trouble: p.Trouble, Logger: p.Logger, Registerer: p.Registerer,
 	}

@@ -49,36 +49,59 @@ func (h handlers) get(ctx context.Context, c *rest.Call) error {
 	return c.Reply(http.StatusOK, rest.Marshal(r))
 }
 
-func (h handlers) request(ctx context.Context, c *rest.Call) error {
-	var body struct {
-		From         pastsql.TimeText `json:"from"`
-		To           pastsql.TimeText `json:"to"`
-		DryRun       bool             `json:"dryRun"`
-		PresentTwins bool             `json:"presentTwins"`
+// requestBody asks for a range if it has From, and otherwise for the doubtful windows.
+type requestBody struct {
+	From         pastsql.TimeText `json:"from"`
+	To           pastsql.TimeText `json:"to"`
+	DryRun       bool             `json:"dryRun"`
+	PresentTwins bool             `json:"presentTwins"`
+	Accept       bool             `json:"accept"`
+	Force        bool             `json:"force"`
+}
+
+func (b *requestBody) parse(now time.Time) (pipelineapi.RepairRequest, error) {
+	wanted := pipelineapi.RepairRequest{DryRun: b.DryRun, PresentTwins: b.PresentTwins, Doubtful: b.From == "", Accept: b.Accept, Force: b.Force}
+	switch {
+	case b.Accept && *b != (requestBody{Accept: true}):
+		return wanted, fmt.Errorf("%w: 'accept' cannot be combined with another member", device.ErrArgument)
+	case b.From == "" && b.To != "":
+		return wanted, fmt.Errorf("%w: 'to' needs 'from', such as -30d", device.ErrArgument)
+	case wanted.Doubtful:
+		return wanted, nil
 	}
-	if err := c.Decode(maxBody, &body); err != nil {
-		return err
-	}
-	if body.From == "" {
-		return fmt.Errorf("%w: 'from' is required, such as -30d", device.ErrArgument)
-	}
-	now := h.now()
-	times, err := pastsql.ParseRange(string(body.From), string(body.To), now)
+
+	times, err := pastsql.ParseRange(string(b.From), string(b.To), now)
 	if err != nil {
-		return err
+		return wanted, err
 	}
-	wanted := pipelineapi.RepairRequest{From: time.UnixMilli(times.FromMillis()), DryRun: body.DryRun, PresentTwins: body.PresentTwins}
+	wanted.From = time.UnixMilli(times.FromMillis())
 	if to := time.UnixMilli(times.ToMillis()); to.Before(now) {
 		wanted.To = to
 	}
-	// A repair copies the past of the sources into the results, and its counts describe both.
-	topics, err := h.service.Topics(ctx, c.Path[3])
+	return wanted, nil
+}
+
+func (h handlers) request(ctx context.Context, c *rest.Call) error {
+	var body requestBody
+	if err := c.Decode(maxBody, &body); err != nil {
+		return err
+	}
+	wanted, err := body.parse(h.now())
 	if err != nil {
 		return err
+	}
+
+	// A repair copies the past of the sources into the results, and its counts describe both. An accept reads nothing.
+	var topics []string
+	if !wanted.Accept {
+		if topics, err = h.service.Topics(ctx, c.Path[3]); err != nil {
+			return err
+		}
 	}
 	if err := h.permit(c, users.ReadHub, topics...); err != nil {
 		return err
 	}
+
 	r, err := h.service.Request(ctx, c.Path[3], wanted, c.Audit)
 	if err != nil {
 		return err

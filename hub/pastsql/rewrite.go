@@ -19,10 +19,18 @@ type Rewriter interface {
 	// RepairAdvice names the commands for the pipelines that do not follow by themselves. changed is the union
 	// of [Piece.Changed].
 	RepairAdvice(changed windows.Span) []string
-	// Followers returns the fields of devices that each pipeline with the setting repair reads, by pipeline.
-	Followers() map[string][]string
+	// NoteRemovals makes the rows outdated that have counted values which a piece removes. The caller must do so
+	// in [Rewrite.Prepare], so that no automatic repair sees the new readings first.
+	NoteRemovals(ctx context.Context, removals []Removal) error
 	// Changed returns the union of [Piece.Changed] for all rewrites so far. The log keeps the old readings.
 	Changed(ctx context.Context) (windows.Span, error)
+}
+
+// Removal says that readings lose their values of a field.
+type Removal struct {
+	Field  string
+	Device string       // empty for any device
+	Times  windows.Span // covers the arrival and each time of measurement
 }
 
 // Rewrite describes a call of [Rewriter.Rewrite]. One goroutine calls its functions, all of which are required.

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/doubts"
 )
 
 // Twins is the name of the source that has one record for each device, whatever the time range is. The
@@ -49,6 +50,8 @@ type Service interface {
 	HasTopic(ctx context.Context, user users.User, name string) (bool, error)
 	// Describe returns a source with the columns that it has for a user in PostgreSQL's dialect. It needs no place.
 	Describe(ctx context.Context, user users.User, source string) (sql.SourceTable, error)
+	// DoubtsOf returns the doubtful windows of a source that the user may read, as far as the user may see them.
+	DoubtsOf(ctx context.Context, user users.User, source string) (doubts.Table, error)
 	// Start adds a query to the list that admins see, and waits for its place. The caller must run the
 	// query with the returned context, and then release the place.
 	//

@@ -6,7 +6,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/sql/past"
+	"github.com/gemello/gemello/windows"
 )
 
 // Types applies the present device types to stored messages. It is safe for concurrent use.
@@ -16,8 +16,20 @@ type Types interface {
 	NewReader(ctx context.Context) (func(*history.Row) (Typed, error), error)
 	// Warnings names the types that would read some messages of a snapshot of the devices in another way.
 	Warnings(f history.Filter, s *history.Snapshot) []warning.Coded
-	// Outdated serves as [past.Options.Outdated].
-	Outdated(ctx context.Context, o past.Options, f history.Filter, pipeline string, reads func(field string) bool) ([]history.Loss, error)
+	// Uses describes each type for a query. reads says which fields the query reads, including $time.
+	Uses(reads func(field string) bool) []TypeUse
+}
+
+// TypeUse says how the rows of a query depend on a device type.
+type TypeUse struct {
+	Name string
+	// Drivers has a hash of each driver, as far as the driver gives what the query reads.
+	Drivers []uint32
+
+	// Arrived has the arrival times of the messages that would give the query other values after a reread. It is
+	// empty if there are none. Measured has their times of measurement, or is empty if those are not known.
+	Arrived, Measured windows.Span
+	Devices           []string // that have sent those messages; nil for any device
 }
 
 // Typed is what a device type makes of a message. It is zero if the sender has no type or does not exist.

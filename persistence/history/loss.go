@@ -15,9 +15,8 @@ type Loss struct {
 	Imported bool
 	// Device is empty if the records can be those of any device or key.
 	Device string
-	// Reason says why the records are gone or unusable. Subject is that of a [reasons.Reason].
-	Reason  reasons.Code
-	Subject string
+	// Reason says why the records are gone.
+	Reason reasons.Code
 	// GoneBy is a time from which no query could read the records, or 0 if no such time is known.
 	GoneBy int64
 }

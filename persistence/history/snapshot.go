@@ -6,6 +6,7 @@ import (
 
 	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/doubts"
 	"github.com/gemello/gemello/windows/rowid/newest"
 )
 
@@ -62,6 +63,8 @@ type Snapshot struct {
 	Imports Imports
 	// Labeled says that a filter with a Table has met rows with a label, even if it selects none of them.
 	Labeled bool
+	// Doubts has the doubtful windows of a result topic. Only the readers of users set it.
+	Doubts doubts.Table
 	// Losses returns what the source has lost of the filter's keys. It may leave out the losses that end before
 	// the filter's range. Call it after the scans and before Close, because retention goes on during a scan.
 	// It is nil for a source that is not stored, such as the table of twins.

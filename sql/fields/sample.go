@@ -194,12 +194,6 @@ func (s *Sample) Apart(paths [][]string) bool {
 	return len(paths) > 1 && all.Sign() == 0
 }
 
-// HasWithout reports whether a record has a value in one top-level field, and none in another.
-func (s *Sample) HasWithout(present, absent string) bool {
-	in := s.root.recordsWith([]string{present}, new(big.Int))
-	return in.AndNot(in, s.root.recordsWith([]string{absent}, new(big.Int))).Sign() != 0
-}
-
 // EachTopic visits the sender and the MQTT topic of the records that have a field.
 func (s *Sample) EachTopic(path []string, visit func(sender, topic string)) {
 	in := s.root.recordsWith(path, new(big.Int))

@@ -63,8 +63,6 @@ type Options struct {
 	// Pace is called after each batch and after about a millisecond of other work, by several goroutines
 	// at once. It may block to give the CPU to others, and an error ends the query. It may be nil.
 	Pace func(ctx context.Context) error
-	// Outdated tells a replay which stored readings lack a field that their type provides now. It may be nil.
-	Outdated func(ctx context.Context, o Options, f history.Filter, pipeline string, reads func(field string) bool) ([]history.Loss, error)
 
 	// The following functions are called by the goroutine that calls Run.
 

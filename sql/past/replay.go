@@ -111,7 +111,7 @@ type replay struct {
 	doubting sync.Mutex   // is held while Doubt is called
 }
 
-// Replay computes rows of the pipeline. Of the options, only Reader, Functions, Pace, Outdated, Warn and the limits of
+// Replay computes rows of the pipeline. Of the options, only Reader, Functions, Pace, Warn and the limits of
 // workers, memory and disk may be set.
 func (p *Pipeline) Replay(ctx context.Context, o Options, wanted Replay) (Stats, error) {
 	r := &replay{Replay: wanted, definition: &p.definition, seed: execution.Seed(p.definition.Name, p.Queries[0].Source)}
@@ -121,17 +121,6 @@ func (p *Pipeline) Replay(ctx context.Context, o Options, wanted Replay) (Stats,
 	}
 	if p.query.ReadsTwin && r.Twins != nil {
 		r.twinAt = r.Twins(r.Devices, sql.NewScanner(p.query.leavesOf(history.Devices)...).TwinPaths())
-	}
-	if leaves := p.query.leavesOf(history.Devices); o.Outdated != nil && len(leaves) > 0 && p.definition.Format == pipeline.JSON {
-		losses, err := o.Outdated(ctx, o, r.filter(p.query, history.Devices), p.definition.Name, func(field string) bool {
-			return slices.ContainsFunc(leaves, func(l *sql.Query) bool { return l.ReadsMember(field) })
-		})
-		if err != nil {
-			return Stats{}, err
-		}
-		for _, loss := range losses {
-			r.Loss(history.Devices, loss)
-		}
 	}
 	// This range only keeps HOLD from making rows after the last window.
 	o.From, o.To = windows.MinTick.Millis(), wanted.Ends.ToMillis()

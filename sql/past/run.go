@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/doubts"
 	"github.com/gemello/gemello/windows/rowstore"
 )
 
@@ -86,8 +87,9 @@ type part struct {
 	info     history.PartInfo
 	source   string
 	columns  history.Columns
-	measured windows.Span // of the events that are wanted, with Options.Measured
-	byWindow bool         // see run.open
+	measured windows.Span  // of the events that are wanted, with Options.Measured
+	byWindow bool          // see run.open
+	doubts   *doubts.Table // of the source
 	// No sort key of the part comes before lowest, and none after cutoff is wanted. Both may be nil: see limit.go.
 	lowest, cutoff []byte
 
@@ -183,7 +185,7 @@ func (q *Query) runStage(ctx context.Context, options Options, input stageInput,
 			continue
 		}
 		for _, p := range snapshot.Parts {
-			parts = append(parts, &part{Part: p, info: p.Info(), source: source, columns: f.Columns, measured: measured, byWindow: byWindow, oldest: ending, done: make(chan struct{})})
+			parts = append(parts, &part{Part: p, info: p.Info(), source: source, columns: f.Columns, measured: measured, byWindow: byWindow, doubts: &snapshot.Doubts, oldest: ending, done: make(chan struct{})})
 			r.total += p.Info().Rows
 		}
 	}

@@ -24,6 +24,7 @@ func (r *run) open(source string, f history.Filter, measured windows.Span) (s *h
 		return s, false, err
 	}
 	o := table.Options{MaxMemory: r.o.MaxMemory / 4, Pace: r.o.Pace} // the share of the workers, which start later
+	o.Values = func(column string) ([]string, bool) { return sql.WantedValues(r.q.Outputs, source, column) }
 	if r.o.Measured {
 		o.Windows = measured
 	} else if !r.o.ByArrival {
@@ -98,4 +99,13 @@ func (w *worker) recordTime() windows.Tick {
 		return w.window
 	}
 	return w.envelope.Enqueued
+}
+
+// stateOf returns the column $state of the current record, whose properties must have been read.
+func (w *worker) stateOf(row *history.Row) string {
+	header := w.metadata.headers.Header(rowid.Header)
+	if header == nil || w.label.Parse(header, row.Key) != nil {
+		return "" // the record is not the row of a window
+	}
+	return string(w.part.doubts.StateOf(&w.label))
 }

@@ -1,4 +1,4 @@
-// Package reasons says why the rows of some windows cannot be computed again.
+// Package reasons says why the rows of some windows are in doubt, and why they cannot be computed again.
 //
 // A [Reason] is a [Code] with its arguments. The history, the replay of a pipeline and the comparison of rows
 // find reasons, and the ledger of repairs stores them. All of those decide by the code, and compare reasons

@@ -14,6 +14,28 @@ type Reason struct {
 // Code identifies a kind of reason.
 type Code string
 
+// The input or the meaning of rows has changed. These codes are the causes of doubts.
+const (
+	InputChanged    Code = "input-changed"
+	BeyondRepair    Code = "beyond-repair"
+	QueryChanged    Code = "query-changed"
+	RepairAdded     Code = "repair-added"
+	Recreated       Code = "recreated"
+	DriverChanged   Code = "driver-changed" // the subject is the device type
+	NeedsReread     Code = "needs-reread"   // the subject is the device type
+	ValuesRemoved   Code = "values-removed"
+	SourceCorrected Code = "source-corrected"
+	KeptEarlier     Code = "kept-earlier" // by a release that stored no cause
+)
+
+// Rows have lost input, or are gone. These codes are the causes of doubts too. All later codes are obstacles.
+const (
+	InputLost     Code = "input-lost"
+	MarkedRows    Code = "marked-rows"
+	Restored      Code = "restored"
+	TopicReplaced Code = "topic-replaced"
+)
+
 // Records of a source are gone.
 const (
 	LostFromLog      Code = "lost-from-log"
@@ -30,8 +52,7 @@ const (
 
 // Records exist, but cannot be processed as the live pipeline would have processed them.
 const (
-	NeedsReread     Code = "needs-reread" // the subject is the device type
-	FormerField     Code = "former-field" // the subject is the field
+	FormerField     Code = "former-field" // only in the ledgers of earlier releases; the subject is the field
 	IncompleteInput Code = "incomplete-input"
 	FailedFunction  Code = "failed-function"
 	MissingBirth    Code = "missing-birth"
@@ -48,8 +69,15 @@ const (
 	OverlapAtEdge Code = "overlap-at-edge"
 )
 
+// The repair would lose values, which needs the owner's consent.
+const (
+	EmptiesValue Code = "empties-value" // the subject is the column
+	WithdrawsRow Code = "withdraws-row"
+)
+
 // The repair itself has met a limit.
 const (
+	NoPipeline   Code = "no-pipeline"
 	TooLarge     Code = "too-large"
 	Unrepairable Code = "unrepairable" // the subject is the error of compiling the definition
 	Further      Code = "further"      // stands for the reasons that a full list has no room for
@@ -64,3 +92,20 @@ const (
 	// LateLacking says that the repaired rows lack such readings.
 	LateLacking Late = "lacking"
 )
+
+// NeedsForce reports whether the obstacle gives way to the owner's consent.
+func (r Reason) NeedsForce() bool {
+	return r.Code == EmptiesValue || r.Code == WithdrawsRow || r.Late == LateCounted
+}
+
+// MayPass reports whether another requested repair can succeed, perhaps after the step that the message names.
+func (r Reason) MayPass() bool {
+	switch r.Code {
+	case OtherShape, OpenSuccessor, OverlapAtEdge, TooLarge, FailedFunction, FormerField, NeedsRefill, IncompleteInput, Further:
+		return true
+	}
+	return false
+}
+
+// LosesRows reports whether the code is the cause of a doubt about rows that are gone, or were never written.
+func (c Code) LosesRows() bool { return c == InputLost || c == Restored || c == TopicReplaced }

@@ -4,6 +4,22 @@ import "strings"
 
 // texts has the message of each code.
 var texts = map[Code]string{
+	InputChanged:    "a reading came late or was corrected",
+	BeyondRepair:    "a reading came late or was corrected, and is older than the setting repair",
+	QueryChanged:    "the query has changed",
+	RepairAdded:     "the pipeline had no setting repair then, and may have left out or moved late readings",
+	Recreated:       "the pipeline was deleted for a while, and may have missed readings",
+	DriverChanged:   "the type{ subject} has changed",
+	NeedsReread:     "their readings were read in another way than the type{ subject} reads messages now",
+	ValuesRemoved:   "a reread has removed values that the query reads",
+	KeptEarlier:     "they needed a repair before the upgrade",
+	SourceCorrected: "rows of the source were corrected",
+
+	InputLost:     "retention deleted input before the pipeline had read it",
+	MarkedRows:    "some input was missing when they were computed",
+	Restored:      "the hub was restored from a backup without them",
+	TopicReplaced: "the topic was created again without them",
+
 	LostFromLog:      "the log has deleted records that no history keeps",
 	LostToExpiry:     "records have expired from the history",
 	LostToSizeLimit:  "records were deleted to stay within history.max_bytes",
@@ -13,10 +29,9 @@ var texts = map[Code]string{
 	LostWithTopic:    "the hub was restored, or the topic was created again",
 	LostToSetback:    "the log was set back",
 	LostToDeletion:   "the history of a device was deleted",
-	NeedsRefill:      "the hub was restored, or the topic was created again, and topic {subject} still lacks rows; first repair its writer over the whole length of those windows, and then this pipeline",
+	NeedsRefill:      "the source{ subject} lacks rows of that time",
 
-	NeedsReread:     "older readings lack a field that the query reads; run 'gemello type reread {subject}', and then 'gemello pipeline repair'",
-	FormerField:     "readings that cannot be reread still have the former field {subject}; make the query read the new and the old name with COALESCE",
+	FormerField:     "readings that cannot be reread have the former field{ subject}",
 	IncompleteInput: "a row of the source topic is incomplete",
 	FailedFunction:  "a JavaScript function exceeded a limit of time, memory or recursion",
 	MissingBirth:    "the history lacks a Sparkplug birth message",
@@ -24,13 +39,17 @@ var texts = map[Code]string{
 
 	UnlabeledRows: "the topic has rows of that time without an identity, such as those of an earlier release or another producer, and new rows would double them; write to a new topic, and repair the range",
 	LooseRows:     "an earlier query has written several rows for each group and window, and new rows would double them",
-	OtherShape:    "an earlier query has written them with another window or grouping; 'gemello pipeline repair' replaces such rows",
+	OtherShape:    "an earlier query has written them with another window or grouping; a repair with --from replaces such rows",
 	DeletedWriter: "a deleted pipeline has written those rows, and new rows would double them; use the name of that pipeline, or write to a new topic",
 	OpenSuccessor: "a window that would replace them is still open",
 	OverlapAtEdge: "they have the windows of an earlier query, and overlap the new rows at the edge of the range; repair a longer range",
 
-	TooLarge:     "one window needs more memory or disk than a query may use; give the node more, then run gemello pipeline repair",
-	Unrepairable: "{subject}",
+	EmptiesValue: "it would empty the column{ subject}",
+	WithdrawsRow: "it would withdraw rows",
+
+	NoPipeline:   "no pipeline of that name writes the topic any more",
+	TooLarge:     "one window needs more memory or disk than a query may use; give the node more",
+	Unrepairable: "the query cannot be repaired",
 	Further:      "there are further reasons; repair a shorter range with --dry-run to see them",
 }
 
@@ -40,12 +59,23 @@ var lateTexts = map[Late]string{
 	LateLacking: "; repaired rows before that time lack any late readings among the lost records, so added rows are marked as incomplete",
 }
 
-// Text returns the reason in words that can follow "the rows were not repaired, because".
+// Text returns the reason in words that can follow "because".
 func (r Reason) Text() string {
-	text := strings.Replace(texts[r.Code], "{subject}", r.Subject, 1) + lateTexts[r.Late]
+	text := strings.Replace(texts[r.Code], "{ subject}", strings.TrimRight(" "+r.Subject, " "), 1)
+	if r.Code == Unrepairable && r.Subject != "" { // the compiler's error says it all
+		text = r.Subject
+	}
+
+	text += lateTexts[r.Late]
 	if r.Device != "" {
 		text += " (device " + r.Device + ")"
 	}
+	return text
+}
+
+// PublicText is like [Reason.Text], but names no device, type, topic or column, and gives no advice.
+func (r Reason) PublicText() string {
+	text, _, _ := strings.Cut(Reason{Code: r.Code, Late: r.Late}.Text(), ";")
 	return text
 }
 

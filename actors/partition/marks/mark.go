@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/reasons"
 )
 
 // A Mark says that the rows of a pipeline lack some input.
@@ -20,6 +21,10 @@ type Mark struct {
 	// A mark for a corrected or incomplete row has neither.
 	Count  int64
 	Sender string
+	// Cause is empty if the mark asks for a repair. Otherwise the mark only puts the rows in doubt.
+	Cause reasons.Code
+	// Window is the end of the first affected window, or 0. It is not stored, and keeps marks apart in a [Set].
+	Window windows.Tick
 }
 
 // KeyPrefix begins the key of each record with marks.
@@ -40,6 +45,7 @@ type storedMark struct {
 	To       windows.Tick `json:"to"`
 	Count    int64        `json:"count,omitempty"`
 	Sender   string       `json:"sender,omitempty"`
+	Cause    reasons.Code `json:"cause,omitempty"`
 }
 
 // Encode returns the record for some marks. origin must tell the writer's commits apart, because the
@@ -48,7 +54,7 @@ func Encode(origin string, list []Mark) (key string, value []byte) {
 	r := record{Version: formatVersion}
 	for _, m := range list {
 		r.Marks = append(r.Marks, storedMark{
-			Pipeline: m.Pipeline, Device: m.Device, From: m.Events.First(), To: m.Events.Last(), Count: m.Count, Sender: m.Sender,
+			Pipeline: m.Pipeline, Device: m.Device, From: m.Events.First(), To: m.Events.Last(), Count: m.Count, Sender: m.Sender, Cause: m.Cause,
 		})
 	}
 
@@ -76,7 +82,7 @@ func Decode(value []byte) ([]Mark, error) {
 		if events.IsEmpty() || !windows.AllTime().Covers(events) {
 			return nil, fmt.Errorf("a record about late readings of the pipeline %.80q has an invalid range of time", m.Pipeline)
 		}
-		list = append(list, Mark{Pipeline: m.Pipeline, Device: m.Device, Events: events, Count: m.Count, Sender: m.Sender})
+		list = append(list, Mark{Pipeline: m.Pipeline, Device: m.Device, Events: events, Count: m.Count, Sender: m.Sender, Cause: m.Cause})
 	}
 	return list, nil
 }

@@ -5,25 +5,36 @@ import (
 	"unicode/utf8"
 
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/reasons"
 )
 
 const (
-	// MaxMarks is how many marks a Set keeps apart. Beyond those, it has one mark for each pipeline.
+	// MaxMarks is how many marks a Set keeps apart. Beyond those, it has one mark for each pipeline and cause.
 	MaxMarks = 4096
 	// PerRecord is how many marks fit into a record of the log, even if JSON escapes all of their bytes.
 	PerRecord = 128
 
+	// maxExact is how many marks a Set keeps apart by their windows. Later marks of a device also cover the
+	// windows between them.
+	maxExact = MaxMarks / 4
+
 	maxNameBytes = 256
 )
 
-// A Set merges the marks that have the same pipeline, device and sender. It never drops a mark: a mark
-// that does not fit concerns all devices. The zero value is empty.
+// A Set merges the marks that have the same pipeline, device, sender, cause and window. It never drops a mark:
+// a mark that does not fit concerns all devices. The zero value is empty.
 type Set struct {
 	list   []Mark
 	places map[subject]int
 }
 
-type subject struct{ pipeline, device, sender string }
+type subject struct {
+	pipeline, device, sender string
+	cause                    reasons.Code
+	window                   windows.Tick
+}
+
+func subjectOf(m *Mark) subject { return subject{m.Pipeline, m.Device, m.Sender, m.Cause, m.Window} }
 
 // Add adds a mark. It copies the device and the sender, which may point into a record.
 func (s *Set) Add(m Mark) {
@@ -33,10 +44,14 @@ func (s *Set) Add(m Mark) {
 	m.Events = windows.Between(first, last)
 
 	m.Device, m.Sender = storable(m.Device), storable(m.Sender)
-	at, found := s.places[subject{m.Pipeline, m.Device, m.Sender}]
+	at, found := s.places[subjectOf(&m)]
+	if !found && len(s.list) >= maxExact {
+		m.Window = 0
+		at, found = s.places[subjectOf(&m)]
+	}
 	if !found && len(s.list) >= MaxMarks {
 		m.Device, m.Sender = "", ""
-		at, found = s.places[subject{pipeline: m.Pipeline}]
+		at, found = s.places[subjectOf(&m)]
 	}
 
 	if found {
@@ -50,7 +65,7 @@ func (s *Set) Add(m Mark) {
 		s.places = map[subject]int{}
 	}
 	m.Device, m.Sender = strings.Clone(m.Device), strings.Clone(m.Sender)
-	s.places[subject{m.Pipeline, m.Device, m.Sender}] = len(s.list)
+	s.places[subjectOf(&m)] = len(s.list)
 	s.list = append(s.list, m)
 }
 

@@ -118,6 +118,7 @@ type Core struct {
 	incomplete   bool         // the current record has HeaderIncomplete
 	row          sourceRow
 	marks        marks.Set // since the last Take
+	losses       marks.Set // since the last TakeLosses
 	recovery     Recovery
 
 	// Of runs that are behind the core's position, or write only some of their rows: see lane.

@@ -82,7 +82,7 @@ func (p *pipeline) skipRow(r *partition.Record) {
 	// The row may be older than the setting repair. Its writer has accepted the correction, and the chain's
 	// totals must agree with each other.
 	from, to := p.correctedTimes(r)
-	p.mark(marks.Mark{Device: p.deviceOf(), Events: windows.Between(from, to)})
+	p.markRecord(r, marks.Mark{Device: p.deviceOf(), Events: windows.Between(from, to)})
 }
 
 // correctedTimes returns the range that has the event times of the current row and of its earlier versions.

@@ -80,7 +80,7 @@ func (p *pipeline) forward(r *partition.Record, arrival windows.Tick, repeats bo
 			p.markLate(r, report.Event, report.Time)
 			report.Verdict = windows.Verdict{} // the sieve has nothing to report
 		case report.Verdict.Ruling == windows.Aside:
-			report.Reason = reasons[report.Verdict.Reason]
+			report.Reason = asideReasons[report.Verdict.Reason]
 		}
 	}
 	env.Timestamp = report.Time

@@ -128,9 +128,11 @@ func (p *pipeline) countLoss() {
 // lack makes step 3 of [Loss] for records with times up to newest.
 func (p *pipeline) lack(lost gap, newest windows.Tick) {
 	p.markIncomplete(newest, lost.Now)
-	if w := p.timeline.Watermark(nil); w != windows.Unset { // a window may have lost all of its rows
-		p.markRows(min(w, newest), newest)
-	}
+
+	// A window may have lost all of its rows, so marked rows are not enough.
+	oldest := max(p.timeline.Watermark(nil), 0)
+	p.markLost(windows.Between(min(oldest, newest), newest))
+
 	if lost.from < lost.Start {
 		p.loss.From, p.loss.To, p.loss.At = lost.from, lost.Start, lost.Now
 	}

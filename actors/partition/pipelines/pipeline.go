@@ -224,7 +224,7 @@ func (p *pipeline) leaveOut(r *partition.Record, v windows.Verdict, event, ts wi
 	}
 	p.figures.Dropped++
 	if v.Ruling == windows.Aside {
-		p.aside(r, reasons[v.Reason], event, ts)
+		p.aside(r, asideReasons[v.Reason], event, ts)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/marks"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/reasons"
 	"github.com/gemello/gemello/windows/remark"
 )
 
@@ -17,13 +18,13 @@ import (
 //
 //  1. The timeline puts a late or out-of-order reading aside, so the reading moves only the arrival clock.
 //  2. The pipeline marks the reading's time and device. A reading that is older than the setting goes to
-//     the late topic instead.
+//     the late topic, and its mark only puts the rows in doubt.
 //  3. Take writes the marks of the core and its lanes, so they are committed with the reading's offset.
 //
 // # Invariants
 //
 //   - Marks never affect the state, so a replay makes no marks and needs none.
-//   - A mark may be repeated, because a repair writes only differences. So both runs of an edit mark a
+//   - A mark may be repeated, because a repair writes only differences. So both runs of an edit may mark a
 //     reading, and a step that is repeated after a crash does not count its marks among its outputs.
 //
 // Why not let a late reading into the windows that are still open: HOLD and later steps have already
@@ -44,7 +45,7 @@ func (p *pipeline) markLate(r *partition.Record, event, ts windows.Tick) {
 		m.Count, m.Sender = 1, partition.Text(r.Key)
 		p.noteRecord(remark.Event{Kind: remark.LeftToRepair, Text: "the record was left to a repair", Value: windows.DatetimeOf(event), Span: ts - event})
 	}
-	p.mark(m)
+	p.markRecord(r, m)
 	if d := p.duty; d != nil && d.FollowsAdjusting && ts <= d.After {
 		p.mark(marks.Mark{Device: m.Device, Events: windows.Between(event, d.After)}) // the earlier run has counted it in a later window
 	}
@@ -73,6 +74,7 @@ func (p *pipeline) rejectTooOld(r *partition.Record, event windows.Tick) bool {
 	p.figures.Dropped++
 	p.noteRecord(remark.Event{Kind: remark.PastRepair, Text: rulingTexts[windows.Aside], Value: windows.DatetimeOf(event), Span: arrival - event})
 	p.aside(r, partition.ReasonLate, event, arrival-p.def.Repair)
+	p.markRecord(r, marks.Mark{Device: p.deviceOf(), Events: windows.Instant(event), Cause: reasons.BeyondRepair})
 	return true
 }
 
@@ -114,6 +116,47 @@ func (p *pipeline) markRows(from, to windows.Tick) {
 		to += p.def.Late + p.lead()
 	}
 	p.mark(marks.Mark{Events: windows.Between(from-1, to)}) // a window need not include its end
+}
+
+// markRecord adds the mark of a record, unless an edit reads the record again and the mark has nothing new. Such a
+// mark would make the rows outdated again that the owner has accepted after the edit.
+func (p *pipeline) markRecord(r *partition.Record, m marks.Mark) {
+	if p.repairPlan == nil {
+		p.mark(m)
+		return
+	}
+
+	ends := p.repairPlan.Affected(m.Events)
+	d := p.duty
+	wasMarked := d != nil && d.Edited && !d.FollowsAdjusting && r.Offset < d.Takes && ends.Last() <= d.After
+	if !wasMarked {
+		m.Window = ends.First()
+		p.mark(m)
+	}
+}
+
+// markLost marks the rows that lack input with some event times, which retention has deleted unread.
+func (p *pipeline) markLost(events windows.Span) {
+	lost := marks.Mark{Pipeline: p.def.Name, Events: events, Cause: reasons.InputLost}
+	if p.def.Repair == 0 {
+		if mayHaveWindows := p.labels != nil || p.sender != nil; mayHaveWindows {
+			p.core.main().losses.Add(lost)
+		}
+		return
+	}
+
+	// The history may have the records, and some of them can have been late.
+	p.mark(lost)
+	p.markRows(events.First()-p.def.Repair, events.Last())
+}
+
+// TakeLosses returns the marks of the pipelines without the setting repair that have lost input. The caller must
+// store them before the next commit. They are no effects, because the hub may not have a topic for marks yet.
+func (c *Core) TakeLosses() []marks.Mark {
+	if c.suppressed {
+		return nil
+	}
+	return c.losses.Take()
 }
 
 func (p *pipeline) mark(m marks.Mark) {

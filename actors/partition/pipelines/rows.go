@@ -180,6 +180,6 @@ func (p *pipeline) aside(r *partition.Record, reason string, event, ts windows.T
 	})
 }
 
-var reasons = map[windows.Reason]string{
+var asideReasons = map[windows.Reason]string{
 	windows.Late: partition.ReasonLate, windows.OutOfOrder: partition.ReasonOutOfOrder, windows.Early: partition.ReasonEarly, windows.PastGrace: partition.ReasonPastGrace,
 }

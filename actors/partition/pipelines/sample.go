@@ -131,7 +131,7 @@ func (p *pipeline) reason(v windows.Verdict) string {
 	if v.Ruling == windows.Adjusted && v.IsLate && p.def.OnLate != "accept" {
 		return partition.ReasonLate
 	}
-	return reasons[v.Reason]
+	return asideReasons[v.Reason]
 }
 
 func rulingOf(v windows.Verdict) string {

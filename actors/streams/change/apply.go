@@ -39,7 +39,6 @@ func (ed *Editor) StorePipelines(ctx context.Context, a device.Audit, how How, d
 	// A configuration file gets no answer, so its problems go to the node's log.
 	if how.lenient && a.Actor == ConfigurationActor {
 		defs = ed.withoutActorLosses(defs)
-		ed.logAddedRepairs(defs)
 	}
 
 	// All definitions must pass before a topic is created for any of them.
@@ -188,8 +187,6 @@ func (ed *Editor) reportApplied(ctx context.Context, how How, before, defs []pip
 			// A backfill writes the past rows itself, but its input may be incomplete or outdated.
 			applied.Warnings = streams.WithWarning(applied.Warnings, ed.shortLogWarning(&d, how))
 			applied.Corrected = ed.correctedSource(ctx, &d)
-		} else {
-			applied.Warnings = streams.WithWarning(applied.Warnings, addedRepairWarning(replaced, &d))
 		}
 		list = append(list, applied)
 	}

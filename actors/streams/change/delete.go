@@ -12,6 +12,9 @@ import (
 	"github.com/gemello/gemello/device/resource"
 )
 
+// formerFieldsKey begins a setting that only earlier releases write for a pipeline.
+const formerFieldsKey = "pipeline-fields/"
+
 // DeletePipeline removes a pipeline and its open windows. The audit record is durable
 // before the pipeline is removed.
 func (ed *Editor) DeletePipeline(ctx context.Context, name string, a device.Audit) error {
@@ -89,7 +92,7 @@ func (ed *Editor) deletionEntries(ctx context.Context, name string, a device.Aud
 		entries = append(entries, deleted...)
 	}
 
-	for _, key := range []string{settings.PipelineStart + name, settings.PipelineCourse + name, settings.PipelineFields + name} {
+	for _, key := range []string{settings.PipelineStart + name, settings.PipelineCourse + name, formerFieldsKey + name} {
 		if values[key] != nil {
 			entries = append(entries, settings.Entry{Key: key})
 		}

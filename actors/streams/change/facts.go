@@ -7,10 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/gemello/gemello/actors/partition/marks"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
-	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sql"
@@ -69,14 +67,11 @@ type pending struct {
 	how       How
 	backfill  settings.Course // if how backfills
 	condition Condition
-	renames   []string       // see renameWarnings
 	actors    pipeline.Names // the IDs of the stored actors, as the apply has found them
 	start     []int64        // the ends of the device log; nil unless def reads the devices
 	earlier   *earlierRuns   // nil if the definition is unchanged
 
 	grown map[string]settings.Width // see studyGrowth
-
-	unwritten []marks.Mark // set by the transaction: see absenceOf
 }
 
 // study looks at the log and the checkpoints for a pipeline that is about to be stored. It returns an
@@ -101,13 +96,9 @@ func (ed *Editor) study(ctx context.Context, how How, d pipelines.Definition) (c
 
 	// A backfill replaces the state in any condition, and an unchanged pipeline keeps it.
 	if !how.backfills() && (stored != c.def || how.Restart) {
-		var cores []streams.CommittedCore
-		c.condition, cores, err = ed.conditionOf(ctx, &stored)
+		c.condition, err = ed.conditionOf(ctx, &stored)
 		if err != nil {
 			return c, err
-		}
-		if !c.condition.Waiting {
-			c.renames = ed.renameWarnings(ctx, &c.def, cores)
 		}
 	}
 
@@ -115,8 +106,8 @@ func (ed *Editor) study(ctx context.Context, how How, d pipelines.Definition) (c
 	return c, err
 }
 
-// conditionOf returns the condition of a stored pipeline, and the checkpoints that show it.
-func (ed *Editor) conditionOf(ctx context.Context, stored *pipelines.Definition) (c Condition, cores []streams.CommittedCore, err error) {
+// conditionOf returns the condition of a stored pipeline.
+func (ed *Editor) conditionOf(ctx context.Context, stored *pipelines.Definition) (c Condition, _ error) {
 	ed.runner.AwaitSources(ctx, stored)
 	if ed.runner.IsWaiting(stored.Name) {
 		c.Waiting = true
@@ -124,12 +115,12 @@ func (ed *Editor) conditionOf(ctx context.Context, stored *pipelines.Definition)
 			_, err := ed.Log.Topic(ctx, sources[0])
 			c.NoSource = errors.Is(err, eventlog.ErrNoTopic)
 		}
-		return c, nil, nil
+		return c, nil
 	}
 
-	cores, err = ed.runner.CommittedCores(ctx, func(d *pipelines.Definition) bool { return d.Name == stored.Name })
+	cores, err := ed.runner.CommittedCores(ctx, func(d *pipelines.Definition) bool { return d.Name == stored.Name })
 	if err != nil {
-		return c, nil, err
+		return c, err
 	}
 
 	ranges := catalog.LogRanges{}
@@ -144,14 +135,14 @@ func (ed *Editor) conditionOf(ctx context.Context, stored *pipelines.Definition)
 			}
 			there, err := ranges.Of(ctx, ed.Log, core.Topic)
 			if err != nil {
-				return c, nil, err
+				return c, err
 			}
 			if at.Rewind < there[core.Partition].Start {
 				c.ExpiredIn = fmt.Sprintf("partition %d of topic %s", core.Partition, core.Topic)
 			}
 		}
 	}
-	return c, cores, nil
+	return c, nil
 }
 
 // judge completes the facts of a change from the settings, and calls [Judge]. It does not ask the log.

@@ -30,7 +30,7 @@ func (ed *Editor) CheckGrowth(ctx context.Context, topic string, partitions int3
 // obstacleToGrowth is CheckGrowth for one reader of the topic.
 func (ed *Editor) obstacleToGrowth(ctx context.Context, d pipelines.Definition, topic string, partitions int32) (string, error) {
 	course := ed.Settings.Course(d.Name)
-	condition, _, err := ed.conditionOf(ctx, &d)
+	condition, err := ed.conditionOf(ctx, &d)
 	if err != nil {
 		return "", err
 	}

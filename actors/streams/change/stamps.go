@@ -167,7 +167,7 @@ func (ed *Editor) startsWithOldest(d *pipelines.Definition) bool {
 
 // stampEntries makes steps 2 and 3. values are the settings of a transaction, and next is
 // [Verdict.Course].
-func (ed *Editor) stampEntries(c *pending, values map[string][]byte, next *settings.Course) ([]settings.Entry, error) {
+func (ed *Editor) stampEntries(c *pending, values map[string][]byte, next *settings.Course, notes []settings.Note) ([]settings.Entry, error) {
 	name := c.def.Name
 	stored := ed.catalog.Stored(name)
 	plan := ed.catalog.Plan(&c.def)
@@ -183,6 +183,11 @@ func (ed *Editor) stampEntries(c *pending, values map[string][]byte, next *setti
 	course := cmp.Or(next, &before)
 	now := ed.Group.Clocks().Stamp
 	stamps.Advance(now)
+
+	stamps.Meanings = nil // the definition has them again
+	for _, n := range notes {
+		stamps.AddNote(n)
+	}
 
 	if c.earlier != nil {
 		stamps.Written = c.earlier.written
@@ -308,7 +313,9 @@ func (ed *Editor) deletedStamps(name string, earlier earlierRuns, values map[str
 	stamps := settings.ParseStamps(values[key])
 
 	// A pipeline that has read nothing has written no rows that a successor must outrank.
-	if earlier.read == nil {
+	// Repairs can have written rows, though, and the notes of a restore say that rows are missing.
+	mayHaveRows := ed.catalog.Stored(name).Repair > 0 || len(stamps.Notes) > 0
+	if earlier.read == nil && !mayHaveRows {
 		if stamps.Newest == 0 {
 			return nil, nil
 		}
@@ -317,6 +324,9 @@ func (ed *Editor) deletedStamps(name string, earlier earlierRuns, values map[str
 
 	stamps.Written = earlier.written
 	stamps.Read = earlier.read
+	if stored := ed.catalog.Stored(name); stored.Repair > 0 {
+		stamps.Meanings = meaningsOf(&stored, ed.catalog.Plan(&stored))
+	}
 	stamps.Advance(ed.Group.Clocks().Stamp)
 	e, err := stamps.Entry(name)
 	return append([]settings.Entry{e}, ed.evictStamps(name, values)...), err

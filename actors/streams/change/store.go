@@ -9,7 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/gemello/gemello/actors/partition/marks"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams"
@@ -65,7 +64,7 @@ func (ed *Editor) keepOnce(ctx context.Context, a device.Audit, how How, defs []
 		}
 	}
 
-	err = ed.Tables.PutWith(ctx, &a, uploads, func(values map[string][]byte, digests map[string]string) ([]settings.Entry, error) {
+	return ed.Tables.PutWith(ctx, &a, uploads, func(values map[string][]byte, digests map[string]string) ([]settings.Entry, error) {
 		tx := transaction{audit: a, values: values, digests: digests}
 		for i := range changes {
 			if err := ed.addChange(ctx, &tx, &changes[i], defs[i]); err != nil {
@@ -74,28 +73,6 @@ func (ed *Editor) keepOnce(ctx context.Context, a device.Audit, how How, defs []
 		}
 		return slices.Concat(tx.starts, tx.definitions, tx.resumed), nil
 	})
-	if err != nil || resource.RequestOf(ctx).DryRun {
-		return err
-	}
-
-	// The marks come last, because the leader drops those of an unknown pipeline.
-	return ed.markUnwritten(ctx, changes)
-}
-
-// markUnwritten asks for a repair of the windows that pipelines have missed while they were deleted.
-func (ed *Editor) markUnwritten(ctx context.Context, changes []pending) error {
-	var unwritten []marks.Mark
-	for i := range changes {
-		unwritten = append(unwritten, changes[i].unwritten...)
-	}
-	if len(unwritten) == 0 {
-		return nil
-	}
-
-	if err := ed.catalog.AppendMarks(ctx, unwritten); err != nil {
-		return fmt.Errorf(`the pipeline is stored, but lacks the rows since its deletion; run "gemello pipeline repair": %w`, err)
-	}
-	return nil
 }
 
 // prepareChanges gives definitions their shuffle topics and the state of their actors, and studies them.
@@ -192,25 +169,20 @@ func (ed *Editor) addChange(ctx context.Context, tx *transaction, c *pending, d 
 		return err
 	}
 	verdict.Course = ed.acrossGrowth(c, stored, verdict)
-	if err := ed.addRuns(tx, c, verdict.Course); err != nil {
+	notes := ed.notesOf(c, &stored, tx.values)
+	if err := ed.addRuns(tx, c, verdict.Course, notes); err != nil {
 		return err
 	}
 
 	effect.Costs, effect.Losses = verdict.Costs, verdict.Losses
-	if verdict.Action == Switch {
-		effect.Warnings = c.renames
-	}
+	effect.Warnings = append(effect.Warnings, outdatedAdvice(d.Name, notes)...)
 
 	// An unchanged definition is written too, but is not audited.
 	switch {
 	case !found:
 		definition.Audit = catalog.PipelineAudit("create", d.Name, tx.audit)
-		unwritten, warnings := ed.absenceOf(c)
-		c.unwritten = unwritten
-		effect.Warnings = append(effect.Warnings, warnings...)
 	case !bytes.Equal(old, definition.Value) || verdict.Course != nil:
 		definition.Audit = catalog.PipelineAudit("change", d.Name, tx.audit)
-		tx.starts = append(tx.starts, ed.fieldEntries(&c.def, tx.values)...)
 	}
 	tx.definitions = append(tx.definitions, definition)
 
@@ -231,9 +203,9 @@ func (ed *Editor) addChange(ctx context.Context, tx *transaction, c *pending, d 
 	return nil
 }
 
-// addRuns adds the stamps of a pipeline to a transaction, and then its next course, which may be nil.
-func (ed *Editor) addRuns(tx *transaction, c *pending, course *settings.Course) error {
-	stamps, err := ed.stampEntries(c, tx.values, course)
+// addRuns adds the stamps and notes of a pipeline to a transaction, and then its next course, which may be nil.
+func (ed *Editor) addRuns(tx *transaction, c *pending, course *settings.Course, notes []settings.Note) error {
+	stamps, err := ed.stampEntries(c, tx.values, course, notes)
 	if err != nil {
 		return err
 	}

@@ -1,11 +1,13 @@
 package pipelinecmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -15,7 +17,7 @@ import (
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/pause"
-	"github.com/gemello/gemello/internal/plural"
+	"github.com/gemello/gemello/windows/reasons"
 )
 
 const (
@@ -26,54 +28,87 @@ const (
 
 func newPipelineRepairCmd(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "repair NAME (--from TIME | --cancel)", Short: "Compute past windows again, and correct their rows",
-		Long: "Run a pipeline's query over a range of the history, and write the rows that differ from its results.\n" +
-			"Use the command after you have corrected a query, or to fill a new pipeline. The pipeline does not\n" +
-			"need the repair setting. A row whose input is partly gone is kept, with a warning.\n\n" +
-			"The command waits for the closed windows of the range. The hub repairs the open windows when they\n" +
-			"close. Ctrl-C cancels the repair, and the rows that were already corrected stay.",
+		Use: "repair NAME [--from TIME | --accept | --cancel]", Short: "Compute past windows again, and correct their rows",
+		Long: "Compute the doubtful windows of a pipeline again, and then those of the pipelines that read its results.\n" +
+			"The command writes the rows that differ, and prints each numeric column's total before and after.\n" +
+			"It needs --force to empty a value or withdraw a row. --accept keeps the rows, and ends their warnings.\n\n" +
+			"With --from, the command computes a range instead, for example to fill a new pipeline. The pipeline\n" +
+			"does not need the repair setting. A complete row whose input is partly gone is always kept.\n\n" +
+			"The command waits for the closed windows. The hub repairs the open windows when they close.\n" +
+			"Ctrl-C cancels the repair, and the rows that were already corrected stay.",
 		Args: cobra.ExactArgs(1),
-		Example: "gemello pipeline repair daily --from -30d --dry-run\n" +
-			"gemello pipeline repair daily --from 2026-03-01T00:00:00Z --to -7d\n" +
-			"gemello pipeline repair daily --cancel",
+		Example: "gemello pipeline repair daily --dry-run\n" +
+			"gemello pipeline repair daily\n" +
+			"gemello pipeline repair daily --accept\n" +
+			"gemello pipeline repair daily --from 2026-03-01T00:00:00Z --to -7d",
 	}
+
 	f, flags := cli.AddAdminFlags(a, cmd), cmd.Flags()
-	var times cli.PastFlags
-	flags.StringVar(&times.From, "from", "", "repair the windows that end after this event time"+cli.TimeUsage)
-	flags.StringVar(&times.To, "to", "", "stop with the first window that ends at or after this time, in the same forms as --from (default: now)")
-	dryRun := flags.Bool("dry-run", false, "count the rows that would change, but write nothing")
-	presentTwins := flags.Bool("present-twins", false, "use today's twins, instead of the twins at the time of each reading")
-	cancel := flags.Bool("cancel", false, "cancel the pipeline's requested repairs")
+	var o repairFlags
+	flags.StringVar(&o.From, "from", "", "repair the windows that end after this event time, instead of the doubtful windows"+cli.TimeUsage)
+	flags.StringVar(&o.To, "to", "", "stop with the first window that ends at or after this time, in the same forms as --from (default: now)")
+	flags.BoolVar(&o.dryRun, "dry-run", false, "count the rows that would change, but write nothing")
+	flags.BoolVar(&o.presentTwins, "present-twins", false, "use today's twins, instead of the twins at the time of each reading")
+	flags.BoolVar(&o.force, "force", false, "also empty values, withdraw rows, and replace rows that may have counted lost late readings")
+	flags.BoolVar(&o.accept, "accept", false, "leave the doubtful rows as they are, and end their warnings")
+	flags.BoolVar(&o.cancel, "cancel", false, "cancel the pipeline's requested repairs")
+
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		switch {
-		case *cancel && (times.From != "" || times.To != "" || *dryRun || *presentTwins):
-			return config.Usagef("pipeline repair: --cancel cannot be combined with --from, --to, --dry-run or --present-twins")
-		case !*cancel && times.From == "":
-			return config.Usagef("pipeline repair: --from is required, such as --from -30d")
-		}
-		if err := times.CheckRange(time.Now()); err != nil {
+		if err := o.check(); err != nil {
 			return err
 		}
 		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			r := repairCommand{f, c, args[0], pipelinePath(args[0]) + "/repairs"}
-			if *cancel {
+			r := repairCommand{f, c, args[0]}
+			if o.cancel {
 				return r.cancelAll(ctx)
 			}
-			return r.run(ctx, map[string]any{"from": times.From, "to": times.To, "dryRun": *dryRun, "presentTwins": *presentTwins})
+			return r.run(ctx, o.request())
 		})
 	}
 	return cmd
 }
 
+type repairFlags struct {
+	cli.PastFlags
+	dryRun, presentTwins, force, accept, cancel bool
+}
+
+func (o *repairFlags) check() error {
+	computes := o.From != "" || o.To != "" || o.dryRun || o.presentTwins || o.force
+	switch {
+	case o.cancel && (computes || o.accept):
+		return config.Usagef("pipeline repair: --cancel cannot be combined with --from, --to, --dry-run, --present-twins, --force or --accept")
+	case o.accept && computes:
+		return config.Usagef("pipeline repair: --accept computes nothing, so it cannot be combined with --from, --to, --dry-run, --present-twins or --force")
+	case o.From == "" && o.To != "":
+		return config.Usagef("pipeline repair: --to needs --from, such as --from -30d")
+	}
+	return o.CheckRange(time.Now())
+}
+
+// request has the newer members only if they are set, because a node of an earlier release refuses them.
+func (o *repairFlags) request() map[string]any {
+	body := map[string]any{"from": o.From, "to": o.To, "dryRun": o.dryRun, "presentTwins": o.presentTwins}
+	if o.force {
+		body["force"] = true
+	}
+	if o.accept {
+		body["accept"] = true
+	}
+	return body
+}
+
 type repairCommand struct {
 	*cli.AdminFlags
-	client     *cli.AdminClient
-	name, path string
+	client *cli.AdminClient
+	name   string
 }
+
+func (c repairCommand) path() string { return pipelinePath(c.name) + "/repairs" }
 
 func (c repairCommand) cancelAll(ctx context.Context) error {
 	var status pipelineapi.RepairStatus
-	if err := c.client.Call(ctx, "DELETE", c.path, nil, nil, nil, &status); err != nil {
+	if err := c.client.Call(ctx, "DELETE", c.path(), nil, nil, nil, &status); err != nil {
 		return fmt.Errorf("cannot cancel the repairs of the pipeline '%s': %w", c.name, err)
 	}
 	if c.JSON {
@@ -83,29 +118,64 @@ func (c repairCommand) cancelAll(ctx context.Context) error {
 	return err
 }
 
+// repairOutcome is a request that has ended, with those of the pipelines further down the chain.
+type repairOutcome struct {
+	Pipeline string `json:"pipeline"`
+	pipelineapi.Repair
+	Followers []repairOutcome `json:"followers,omitempty"`
+}
+
 func (c repairCommand) run(ctx context.Context, request map[string]any) error {
-	var r pipelineapi.Repair
+	outcome := repairOutcome{Pipeline: c.name}
 	lasting := context.WithoutCancel(ctx) // canceling the repair takes its ID and another call
-	if err := c.client.Call(lasting, "POST", c.path, nil, nil, request, &r); err != nil {
+	if err := c.client.Call(lasting, "POST", c.path(), nil, nil, request, &outcome.Repair); err != nil {
 		return fmt.Errorf("cannot repair the pipeline '%s': %w", c.name, err)
 	}
-	err := c.await(ctx, &r)
+
+	failure := c.follow(ctx, &outcome)
+	for _, name := range outcome.Chain {
+		next := repairOutcome{Pipeline: name, Repair: pipelineapi.Repair{ID: outcome.ID, State: pipelineapi.RepairRunning}}
+		err := c.follow(ctx, &next)
+		failure = cmp.Or(failure, err)
+		outcome.Followers = append(outcome.Followers, next)
+	}
+
+	if c.JSON && outcome.State != pipelineapi.RepairRunning {
+		return cmp.Or(c.PrintJSON(outcome), failure)
+	}
+	return failure
+}
+
+// follow waits for the request in one pipeline of the chain, and prints what it has done.
+func (c repairCommand) follow(ctx context.Context, o *repairOutcome) error {
+	own := repairCommand{c.AdminFlags, c.client, o.Pipeline}
+	err := own.await(ctx, &o.Repair)
 	if ctx.Err() != nil {
-		if err = c.client.Call(lasting, "DELETE", c.path, url.Values{"id": {r.ID}}, nil, nil, nil); err == nil {
-			err = c.await(lasting, &r)
+		lasting := context.WithoutCancel(ctx)
+		if err = c.client.Call(lasting, "DELETE", c.path(), url.Values{"id": {o.ID}}, nil, nil, nil); err == nil {
+			err = own.await(lasting, &o.Repair)
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("cannot follow the repair: %w; to see whether it goes on, run: gemello pipeline show %s", err, cli.ShellOperand(c.name))
+		return fmt.Errorf("cannot follow the repair: %w; to see whether it goes on, run: gemello pipeline show %s", err, cli.ShellOperand(o.Pipeline))
 	}
-	if err := c.print(&r); err != nil {
-		return err
+
+	return cmp.Or(own.print(&o.Repair), failureOf(o))
+}
+
+// failureOf returns why a request has not done what it was asked.
+func failureOf(o *repairOutcome) error {
+	losesValues := func(k pipelineapi.KeptRows) bool {
+		return k.Code == string(reasons.EmptiesValue) || k.Code == string(reasons.WithdrawsRow)
 	}
-	switch r.State {
-	case pipelineapi.RepairCanceled:
+
+	switch {
+	case o.State == pipelineapi.RepairCanceled:
 		return errors.New("the repair was canceled before the end of its range")
-	case pipelineapi.RepairFailed:
-		return fmt.Errorf("the repair has failed: %s", config.OneLine(r.Cause))
+	case o.State == pipelineapi.RepairFailed:
+		return fmt.Errorf("the repair has failed: %s", config.OneLine(o.Cause))
+	case !o.DryRun && slices.ContainsFunc(o.Kept, losesValues):
+		return fmt.Errorf("some rows of the pipeline %s stay outdated, because they would lose values; add --force to write them anyway, or --accept to keep them", o.Pipeline)
 	}
 	return nil
 }
@@ -115,7 +185,7 @@ func (c repairCommand) await(ctx context.Context, r *pipelineapi.Repair) error {
 	answered := time.Now()
 	for r.State == pipelineapi.RepairRunning && pause.For(ctx, repairPollInterval) {
 		var next pipelineapi.Repair
-		if err := c.client.Call(ctx, "GET", c.path+"/"+url.PathEscape(r.ID), nil, nil, nil, &next); err != nil {
+		if err := c.client.Call(ctx, "GET", c.path()+"/"+url.PathEscape(r.ID), nil, nil, nil, &next); err != nil {
 			status := client.StatusOf(err)
 			temporary := status == 0 || status == http.StatusTooManyRequests || status >= http.StatusBadGateway
 			if !temporary || time.Since(answered) > repairOutage {
@@ -130,67 +200,4 @@ func (c repairCommand) await(ctx context.Context, r *pipelineapi.Repair) error {
 		c.App.Progress.Bar(float64(r.Percent) / 100)
 	}
 	return nil
-}
-
-func (c repairCommand) print(r *pipelineapi.Repair) error {
-	for _, kept := range r.Kept {
-		fmt.Fprintf(c.App.Stderr, "%s: warning: %s\n", c.name, config.OneLine(kept.Text()))
-	}
-	for _, warning := range r.Warnings {
-		fmt.Fprintf(c.App.Stderr, "%s: warning: %s\n", c.name, config.OneLine(warning))
-	}
-	if c.JSON {
-		return c.PrintJSON(r)
-	}
-	if !r.OpenFrom.IsZero() && !r.DryRun {
-		fmt.Fprintf(c.App.Stderr, "%s: the windows that end at %s or later are still open; the hub repairs them when they close\n", c.name, r.OpenFrom.Format(time.RFC3339))
-	}
-	_, err := fmt.Fprintf(c.App.Stdout, "%s: %s\n", c.name, repairedRows(&r.RepairResult, r.DryRun))
-	return err
-}
-
-func repairedRows(r *pipelineapi.RepairResult, dryRun bool) string {
-	verb := "changed"
-	if dryRun {
-		verb = "would change"
-	}
-	text := fmt.Sprintf("%s %s (%d added, %d corrected, %d withdrawn), %d unchanged",
-		plural.Count(r.Added+r.Changed+r.Withdrawn, "row"), verb, r.Added, r.Changed, r.Withdrawn, r.Unchanged)
-	var kept int64
-	for _, k := range r.Kept {
-		kept += k.Rows
-	}
-	if kept > 0 {
-		text += fmt.Sprintf(", %d kept", kept)
-	}
-	return text
-}
-
-// repairNotes describe the pending repairs of a pipeline. The remarks have their problems.
-func repairNotes(p *pipelineapi.Pipeline) (notes []string) {
-	s := p.Repairs
-	if s == nil {
-		return nil
-	}
-	for _, r := range s.Requests {
-		if r.State == pipelineapi.RepairRunning {
-			notes = append(notes, fmt.Sprintf("the repair from %s is %d%% done", r.From.Format(time.RFC3339), r.Percent))
-		}
-	}
-	if s.Due > 0 {
-		notes = append(notes, "repairing "+plural.Count(s.Due, "range")+" of windows")
-	}
-	if s.Open > 0 {
-		notes = append(notes, plural.Count(s.Open, "range")+" of open windows will be repaired after closing")
-	}
-	return notes
-}
-
-// repairsOf sums up the automatic repairs of a pipeline, or returns "" for none.
-func repairsOf(p *pipelineapi.Pipeline) string {
-	s := p.Repairs
-	if s == nil || s.Repairs == 0 {
-		return ""
-	}
-	return fmt.Sprintf("%s, last at %s: %s", plural.Count(s.Repairs, "time"), clockText(s.Newest), repairedRows(&s.RepairResult, false))
 }

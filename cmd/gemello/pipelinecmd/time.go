@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -45,14 +46,14 @@ func newPipelineShowCmd(a *cli.App) *cobra.Command {
 				p.OnLate, p.OnOutOfOrder = "repair", "repair"
 			}
 			w := cli.NewTable(a.Stdout)
-			for _, line := range append([][2]string{
+			for _, line := range slices.Concat([][2]string{
 				{"state", p.State}, {"from", strings.Join(sourcesOf(&p), ", ")}, {"into", strings.Join(p.Into, ", ")}, {"lag", strconv.FormatInt(lag, 10)}, {"watermark", watermark},
 				{"format", formatOf(&p)}, {"references", strings.Join(p.References.Names(), ", ")}, {"functions", p.Functions.String()}, {"state TTL", p.StateTTL},
 				{"delay", delayOf(&p)}, {"repair", briefDuration(p.Repair)},
 				{"late", p.Late + ", " + p.OnLate}, {"out of order", p.OutOfOrder + ", " + p.OnOutOfOrder}, {"early", p.Early + ", " + p.OnEarly},
 				{"duplicates", duplicatesOf(&p)}, {"tombstones", tombstonesOf(&p)}, {"repaired", repairsOf(&p)},
 				{"snapshots", snapshotsOf(&p)}, {"shuffle", shuffleOf(&p)}, {"SQL rules", rulesOf(&p)}, {"note", config.OneLine(pipelineNotes(&p))},
-			}, c.Links(ctx, resource.Pipeline.Named(p.Name))...) {
+			}, doubtLines(&p), c.Links(ctx, resource.Pipeline.Named(p.Name))) {
 				if line[1] != "" {
 					w.Printf("%s\t%s\n", line[0], line[1])
 				}

@@ -23,9 +23,6 @@ import (
 // Prefix begins the key of a type's setting, and is followed by the type's name.
 const Prefix = "device-type/"
 
-// deletedPrefix begins the key that keeps the fields of a deleted type, because its readings outlive it.
-const deletedPrefix = "deleted-type/"
-
 // MaxTypes is how many types a hub can have.
 const MaxTypes = 200
 
@@ -49,14 +46,15 @@ type Catalog struct {
 // New returns a catalog with the types that the node knows. It does no I/O.
 func New(s Settings, now func() time.Time) *Catalog {
 	c := &Catalog{settings: s, now: now, view: settings.NewView(s, Prefix, newSet)}
-	c.refresh()
+	c.Refresh()
 	return c
 }
 
 // Current returns this node's types. It takes no lock, because each message needs them.
 func (c *Catalog) Current() *Set { return c.current.Load() }
 
-func (c *Catalog) refresh() *Set {
+// Refresh brings [Catalog.Current] up to date with the node's settings, and returns the types.
+func (c *Catalog) Refresh() *Set {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	s := c.view.Get()
@@ -68,7 +66,7 @@ func (c *Catalog) refresh() *Set {
 func (c *Catalog) Follow(ctx context.Context, changed func(*Set)) {
 	for ctx.Err() == nil {
 		next := c.settings.NextChange()
-		changed(c.refresh())
+		changed(c.Refresh())
 		select {
 		case <-next:
 		case <-ctx.Done():
@@ -81,7 +79,7 @@ func (c *Catalog) Load(ctx context.Context) (*Set, error) {
 	if err := c.settings.CatchUpShared(ctx); err != nil {
 		return nil, fmt.Errorf("cannot read the device types: %w", err)
 	}
-	return c.refresh(), nil
+	return c.Refresh(), nil
 }
 
 // NotFound returns the error for a type that does not exist.
@@ -131,28 +129,21 @@ func (c *Catalog) Put(ctx context.Context, t *definition.Type, by device.Audit) 
 		return nil, nil, fmt.Errorf("%w: the type has more than %d KiB with its decoders; split it into several types", device.ErrArgument, definition.MaxBytes>>10)
 	}
 	err = c.settings.Transact(ctx, func(values map[string][]byte) (entries []settings.Entry, err error) {
-		next := stored
-		next.Created = next.Updated.UnixMilli()
 		if old = nil; values[Prefix+t.Name] != nil {
 			old = decode(t.Name, values[Prefix+t.Name])
-			next.noteEdit(&old.Stored)
-		} else if deleted := values[deletedPrefix+t.Name]; deleted != nil {
-			next.noteEdit(&decode(t.Name, deleted).Stored)
 		}
-		effect, entries, err = collection().Put(ctx, values, t.Name, &Entry{Stored: next, value: rest.Marshal(next)}, by)
+		effect, entries, err = collection().Put(ctx, values, t.Name, &Entry{Stored: stored, value: rest.Marshal(stored)}, by)
 		return entries, err
 	})
-	c.refresh()
+	c.Refresh()
 	return effect, old, err
 }
 
 // Delete removes a type.
 func (c *Catalog) Delete(ctx context.Context, name string, by device.Audit) error {
-	defer c.refresh()
+	defer c.Refresh()
 	return c.settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
 		_, entries, err := collection().Delete(ctx, values, name, by)
-		kept := decode(name, values[Prefix+name]).Stored
-		kept.Type = definition.Type{Name: name, Fields: kept.Fields}
-		return append(entries, settings.Entry{Key: deletedPrefix + name, Value: rest.Marshal(kept)}), err
+		return entries, err
 	})
 }

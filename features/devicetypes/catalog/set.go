@@ -29,28 +29,6 @@ type Stored struct {
 	// SQLRules keeps an upgrade from changing the meaning of the type's expressions. In JSON, it hides Type.Rules.
 	SQLRules windows.Rules `json:"sqlRules"`
 	definition.Type
-	// Added says when edits added fields, in Unix milliseconds, and Removed lists the former fields, oldest first.
-	// Both have names in lower case. They reveal a rename in the readings that no reread can correct.
-	Added   map[string]int64 `json:"added,omitempty"`
-	Removed []string         `json:"removed,omitempty"`
-	Created int64            `json:"created,omitempty"` // the time of the fields that Added lacks, if known
-}
-
-// noteEdit sets Added and Removed for a type that replaces old.
-func (s *Stored) noteEdit(old *Stored) {
-	const maxRemoved = 200
-	s.Added, s.Created = map[string]int64{}, old.Created
-	for _, f := range s.Fields {
-		if name := strings.ToLower(f.Name); old.Field(name) == nil || old.Added[name] != 0 {
-			s.Added[name] = cmp.Or(old.Added[name], s.Updated.UnixMilli())
-		}
-	}
-	for _, name := range slices.Concat(old.Removed, old.FieldNames()) {
-		if s.Field(name) == nil {
-			s.Removed = append(s.Removed, strings.ToLower(name))
-		}
-	}
-	s.Removed = s.Removed[max(len(s.Removed)-maxRemoved, 0):]
 }
 
 // Tags returns the tags that decide how messages are read.

@@ -41,6 +41,7 @@ type Status struct {
 	PresentTwins bool             `json:"presentTwins"`
 	Percent      int64            `json:"percent"`
 	Counts       map[string]int64 `json:"counts"`          // messages by outcome
+	Lost         map[string]int64 `json:"lost,omitempty"`  // how many values each field has lost
 	Notes        []string         `json:"notes,omitempty"` // examples and advice
 	Error        string           `json:"error,omitempty"` // why the job has failed, or must try again
 }
@@ -80,7 +81,7 @@ func (s *Service) run(ctx context.Context, name, id string) {
 // attempt has the progress of a job since its last error. Each piece takes these steps:
 //
 //  1. readRow gives each row its new readings, and collects the corrections of the latest values.
-//  2. prepare sends the corrections, and stores the cover for the rows in the log.
+//  2. prepare sends the corrections, announces the removed values, and stores the cover for the rows in the log.
 //  3. The history commits the piece's files.
 //  4. done stores the position and the counts.
 //
@@ -90,9 +91,9 @@ type attempt struct {
 	*reader
 	job
 	name      string
-	suspected windows.Span        // in which the type had stale messages before the job
-	counted   map[string]int64    // the part of Counts that the metric has
-	followers map[string][]string // see [pastsql.Rewriter.Followers]
+	suspected windows.Span     // in which the type had stale messages before the job
+	counted   map[string]int64 // the part of Counts that the metric has
+	removals  removals         // of the current piece
 
 	cover       cover
 	frozenBytes int   // of cover.Senders
@@ -130,6 +131,7 @@ func (a *attempt) resume(r *record) {
 	a.Oldest = cmp.Or(a.Oldest, a.Left.To)
 	a.suspected = r.Stale.Arrived.Span().Join(r.Forgotten.Arrived.Span())
 	a.counted = maps.Clone(a.Counts)
+	a.removals = removals{}
 	a.corrections = map[device.Ref]*latest.Correction{}
 	a.unsent = map[device.Ref]*latest.Correction{}
 	a.cover = cover{Job: a.ID, Senders: map[string]frozen{}, PresentTwins: a.PresentTwins}
@@ -150,7 +152,6 @@ func (a *attempt) rewrite(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	a.followers = a.Rewriter.Followers()
 	a.cover.Type = a.types.Named(a.name).Stored
 	ids, err := a.membersOf(ctx, a.types, a.name)
 	if err != nil {
@@ -213,10 +214,8 @@ func (a *attempt) readRow(ctx context.Context, row *history.Row, recorded int64)
 	if outcome == Changed && a.mayBeRetyped(row, recorded) {
 		a.noteRetyped()
 	}
-	if outcome == Changed && !a.DryRun {
-		if err := a.checkRename(row); err != nil {
-			return nil, err
-		}
+	if replaces(outcome) {
+		a.noteRemovals(row)
 	}
 	if outcome == KeptFailed && a.Counts[outcome] == 1 {
 		a.Notes = append(a.Notes, fmt.Sprintf("%s: %s", a.from.ref, a.problems[0].Example))
@@ -333,6 +332,9 @@ func (a *attempt) prepare(ctx context.Context, p pastsql.Piece) error {
 	if err := a.sendLatest(ctx); err != nil {
 		return err
 	}
+	if err := a.announceRemovals(ctx); err != nil {
+		return err
+	}
 	a.cover.Arrived.Extend(p.Arrived)
 	return a.save(ctx, func(r *record) {
 		r.putCover(a.cover)
@@ -342,6 +344,12 @@ func (a *attempt) prepare(ctx context.Context, p pastsql.Piece) error {
 }
 
 func (a *attempt) done(ctx context.Context, p pastsql.Piece) error {
+	// A requested repair may have ended the first announcement before the files were replaced.
+	if err := a.announceRemovals(ctx); err != nil {
+		return err
+	}
+	clear(a.removals)
+
 	a.Left.To = p.Arrived.FromMillis()
 	a.Rows += p.Rows
 	a.Changed.Extend(p.Changed)

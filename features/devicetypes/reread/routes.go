@@ -123,6 +123,7 @@ func (s *Service) Status(name string) Status {
 			lines = append(lines, fmt.Sprintf("messages %s: %d", o.text, n))
 		}
 	}
+	lines = append(lines, j.lostLines()...)
 	if !j.Changed.IsZero() && !j.DryRun {
 		lines = append(lines, s.Rewriter.RepairAdvice(j.Changed.Span())...)
 	}

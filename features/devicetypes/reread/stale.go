@@ -21,6 +21,11 @@ type stale struct {
 	Arrived history.Period `json:"arrived"`
 	Devices []string       `json:"devices"`          // sorted; if there are maxNamed, any device may be affected
 	Unsure  bool           `json:"unsure,omitempty"` // the survey has ended before it found such a message
+
+	// Fields has the members whose values differ, in order. Measured has the arrival and the old and new times of
+	// measurement. Both are zero if that is not known of every message.
+	Fields   []string       `json:"fields,omitempty"`
+	Measured history.Period `json:"measured,omitzero"`
 }
 
 func (s *stale) add(p windows.Span, devices ...string) {
@@ -38,7 +43,19 @@ func (s *stale) add(p windows.Span, devices ...string) {
 func (s *stale) merge(other stale) {
 	if !other.Arrived.Span().IsEmpty() {
 		s.Unsure = other.Unsure && (s.Unsure || s.Arrived.IsZero())
+		s.addDetails(other.Fields, other.Measured.Span())
 		s.add(other.Arrived.Span(), other.Devices...)
+	}
+}
+
+// addDetails adds to Fields and Measured. It must precede the add for the same messages.
+func (s *stale) addDetails(fields []string, measured windows.Span) {
+	knewAll := s.Fields != nil || s.Arrived.IsZero()
+	s.Fields = slices.Compact(slices.Sorted(slices.Values(slices.Concat(s.Fields, fields))))
+	s.Measured.Extend(measured)
+
+	if !knewAll || fields == nil || len(s.Fields) > maxFields {
+		s.Fields, s.Measured = nil, history.Period{}
 	}
 }
 
@@ -72,8 +89,30 @@ func (s *stale) note(r *reader, row *history.Row, outcome string, suspected bool
 		r.dropClockValues(row, stored, fresh)
 	}
 	if !reflect.DeepEqual(stored, fresh) {
+		reread := *row
+		reread.Readings = r.readings
+		s.addDetails(differingFields(stored, fresh), timesOf(row).Join(timesOf(&reread)))
 		s.add(windows.WholeMillisecond(row.Time), r.from.ref.Device)
 	}
+}
+
+// differingFields names the members in which the readings of a message differ. Another number of readings counts as
+// another time, which concerns every query.
+func differingFields(stored, fresh []map[string]any) (names []string) {
+	if len(stored) != len(fresh) {
+		return []string{timeField}
+	}
+
+	for i := range stored {
+		for _, name := range slices.Concat(slices.Collect(maps.Keys(stored[i])), slices.Collect(maps.Keys(fresh[i]))) {
+			_, isStored := stored[i][name]
+			_, isFresh := fresh[i][name]
+			if isStored != isFresh || !reflect.DeepEqual(stored[i][name], fresh[i][name]) {
+				names = append(names, name)
+			}
+		}
+	}
+	return names
 }
 
 // dropClockValues deletes the members that change with a row's arrival time. The driver first ran with the node's
@@ -99,7 +138,7 @@ func valuesOf(all device.Readings) (list []map[string]any) {
 	for r := range all.All() {
 		values := map[string]any{}
 		if r.Time != 0 {
-			values["$time"] = time.UnixMilli(r.Time).UTC()
+			values[timeField] = time.UnixMilli(r.Time).UTC()
 		}
 		if json.Unmarshal(r.JSON, &values) == nil {
 			list = append(list, values)

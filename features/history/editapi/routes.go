@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"slices"
 	"time"
 
 	"github.com/gemello/gemello/api/rest"
@@ -27,8 +26,6 @@ type Editor interface {
 	Imports(ctx context.Context) (_ history.Imports, keep time.Duration, _ error)
 	// Undo removes the rows of one of those imports, and returns their number.
 	Undo(ctx context.Context, id, what string, by device.Audit) (removed int64, err error)
-	// Warnings names the pipelines whose rows an import does not correct, given the time of its oldest reading.
-	Warnings(oldest, now time.Time) []string
 	// Delete hides the past and deletes the latest values of a device.
 	Delete(ctx context.Context, deviceID string, by device.Audit) (Deleted, error)
 }
@@ -123,8 +120,7 @@ func (h *handler) importReadings(ctx context.Context, c *rest.Call) error {
 	if stored := all.Find(im.ID); stored != nil {
 		out.Import = listed(stored, keep)
 	}
-	oldest := slices.MinFunc(request.Readings, func(a, b Reading) int { return a.Time.Compare(b.Time) })
-	out.Skipped, out.Warnings = int64(len(rows))-out.Added, h.Editor.Warnings(oldest.Time, h.Now())
+	out.Skipped = int64(len(rows)) - out.Added
 	if out.Added > 0 && out.Import == nil {
 		out.Warnings = append(out.Warnings, "this import is not listed, because the list of imports is full or a node has yet to be upgraded; "+
 			"it cannot be undone, and limited users see none of its readings that are older than their device")
@@ -194,7 +190,7 @@ func (h *handler) undo(ctx context.Context, c *rest.Call) error {
 	}
 	ctx, cancel := h.Endless(c)
 	defer cancel()
-	out := Undone{Warnings: h.Editor.Warnings(time.UnixMilli(im.Period.From), h.Now())}
+	var out Undone
 	out.Removed, err = h.Editor.Undo(ctx, im.ID, fmt.Sprintf("history/imports/%s (%q)", im.ID, im.Name), c.Audit)
 	if err != nil {
 		return err

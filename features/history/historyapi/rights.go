@@ -72,7 +72,16 @@ func (r permittedReader) Open(ctx context.Context, source string, f history.Filt
 			return nil, err
 		}
 	}
+
+	// The doubts come first, because a repair ends a doubt together with writing the row.
+	doubtful, err := r.service.DoubtsOf(ctx, r.user, source)
+	if err != nil {
+		return nil, err
+	}
 	s, err = r.service.readerFor(r.user).Open(ctx, source, f)
+	if err == nil {
+		s.Doubts = doubtful
+	}
 	if err == nil && inGroup {
 		young.hideEarlierDevices(s)
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/windows/doubts"
 )
 
 // Devices reads the registry of devices, from any node of a cluster.
@@ -53,6 +54,8 @@ type Options struct {
 	TwinVersions func(twinfeed.VersionsOptions) *twinfeed.Versions
 	// Keeps returns how long a source is kept.
 	Keeps func(ctx context.Context, source string) (pastsql.Kept, error)
+	// Doubts returns the doubtful windows of a topic. It may be nil.
+	Doubts func(ctx context.Context, topic string) (doubts.Table, error)
 	// Stale returns the warnings about readings that an earlier type has made. It may be nil.
 	Stale func(history.Filter, *history.Snapshot) []warning.Coded
 	// Holds returns the transactions that keep rows from a source. It may be nil.

@@ -38,9 +38,9 @@ type doubtedDevices struct {
 	first []string
 }
 
-// doubts counts the unfit and stale values among the latest values that a scan of the twins has read. SQL
+// valueDoubts counts the unfit and stale values among the latest values that a scan of the twins has read. SQL
 // has only the last good values, which would pass for present values without a warning.
-type doubts map[doubt]doubtedDevices
+type valueDoubts map[doubt]doubtedDevices
 
 // readsLatest reports whether some paths into a twin include the latest value of a field. The empty name
 // stands for any field.
@@ -54,7 +54,7 @@ func readsLatest(paths [][]string, field string) bool {
 }
 
 // add counts the values of a device that are on the paths. states is the row's member [query.PresentName], or nil.
-func (all doubts) add(deviceID string, states []byte, paths [][]string) error {
+func (all valueDoubts) add(deviceID string, states []byte, paths [][]string) error {
 	if states == nil {
 		return nil
 	}
@@ -78,7 +78,7 @@ func (all doubts) add(deviceID string, states []byte, paths [][]string) error {
 }
 
 // warnings describes the doubts that concern the most devices, and names the fields of the other doubts.
-func (all doubts) warnings() (list []warning.Coded) {
+func (all valueDoubts) warnings() (list []warning.Coded) {
 	sorted := slices.SortedFunc(maps.Keys(all), func(a, b doubt) int {
 		return cmp.Or(cmp.Compare(all[b].count, all[a].count), cmp.Compare(a.field, b.field), cmp.Compare(a.quality, b.quality))
 	})

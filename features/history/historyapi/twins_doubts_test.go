@@ -10,7 +10,7 @@ import (
 
 func TestDoubtsConcernOnlyTheFieldsThatAQueryReads(t *testing.T) {
 	t.Parallel()
-	found, paths := doubts{}, [][]string{{"tags", "door"}, {"LATEST", "Heat"}, {"latest", "gps", "lat"}}
+	found, paths := valueDoubts{}, [][]string{{"tags", "door"}, {"LATEST", "Heat"}, {"latest", "gps", "lat"}}
 	for i, state := range []string{"unfit", "", "stale", "unfit", "unfit", "unfit", "unfit"} {
 		states := fmt.Appendf(nil, `{"latest":{"heat":{"state":%q},"door":{"state":"unfit"},"gps":{"staleAfter":9}}}`, state)
 		if err := found.add(fmt.Sprint("d", i), states, paths); err != nil {
@@ -28,7 +28,7 @@ func TestDoubtsConcernOnlyTheFieldsThatAQueryReads(t *testing.T) {
 
 func TestManyDoubtsHideNoField(t *testing.T) {
 	t.Parallel()
-	found := doubts{{"heat", "unfit"}: {count: 1}}
+	found := valueDoubts{{"heat", "unfit"}: {count: 1}}
 	for i := range maxDoubts {
 		found[doubt{fmt.Sprint("f", i), "stale"}] = doubtedDevices{count: 2}
 	}

@@ -52,7 +52,7 @@ type twinsPart struct {
 	keys    []string
 	paths   [][]string // the members that the query reads
 	time    int64
-	doubts  atomic.Pointer[doubts] // of the scan that ended last
+	doubts  atomic.Pointer[valueDoubts] // of the scan that ended last
 }
 
 func (p *twinsPart) findings() []warning.Coded {
@@ -79,7 +79,7 @@ func (p *twinsPart) Scan(ctx context.Context, visit func(*history.Batch) error) 
 		return err
 	}
 	q.Present = readsLatest(p.paths, "")
-	found := doubts{}
+	found := valueDoubts{}
 	defer p.doubts.Store(&found)
 	var batch history.Batch
 	row := history.Row{Time: p.time}

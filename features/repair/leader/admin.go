@@ -1,9 +1,9 @@
 package leader
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -53,36 +53,70 @@ func unrepairable(reason error) error {
 // Request implements [pipelineapi.Repairs].
 func (s *Service) Request(ctx context.Context, name string, wanted pipelineapi.RepairRequest, by device.Audit) (pipelineapi.Repair, error) {
 	r := pipelineapi.Repair{ID: strings.ToLower(rand.Text()[:12]), RepairRequest: wanted, Created: s.now(), State: pipelineapi.RepairRunning}
+	if err := setRange(&r); err != nil {
+		return r, err
+	}
+	if err := s.checkPipeline(ctx, name, r.Accept); err != nil {
+		return r, err
+	}
+	if err := s.o.Pipelines.EnsureRepairsTopic(ctx); err != nil {
+		return r, err
+	}
+
+	action := "repair"
+	switch {
+	case r.Accept:
+		action = "accept-rows"
+	case r.DryRun:
+		action = "try-repair"
+	}
+	status, err := s.askWithAudit(ctx, call{opRequest, name, r}, action, by)
+	if err != nil {
+		return r, err
+	}
+
+	if stored, found := requestIn(status, r.ID); found && r.Doubtful {
+		if !stored.Doubtful { // an earlier release has taken the request for one with an empty range
+			return r, fmt.Errorf("the node that runs the repairs needs a range; finish the upgrade, or give a range%.0w", device.ErrUnavailable)
+		}
+		r.Chain = stored.Chain
+	}
+	return r, nil
+}
+
+// setRange completes and checks the range of a new request.
+func setRange(r *pipelineapi.Repair) error {
+	if r.Doubtful { // the leader sets the range
+		r.From, r.To = r.Created, r.Created
+		return nil
+	}
+
 	if r.To.IsZero() || r.To.After(r.Created) {
 		r.To = r.Created
 	}
 	r.From = time.UnixMilli(max(r.From.UnixMilli(), 0)).UTC()
 	r.To = r.To.UTC()
 	if !r.From.Before(r.To) {
-		return r, fmt.Errorf("%w: the range is empty; choose a 'from' that is in the past and before 'to'", device.ErrArgument)
+		return fmt.Errorf("%w: the range is empty; choose a 'from' that is in the past and before 'to'", device.ErrArgument)
+	}
+	return nil
+}
+
+// checkPipeline returns why a pipeline cannot take a request. Any table can be accepted, also that of a deleted pipeline.
+func (s *Service) checkPipeline(ctx context.Context, name string, accepts bool) error {
+	d, err := s.definition(ctx, name)
+	switch {
+	case accepts && errors.Is(err, catalog.ErrNoPipeline) && s.o.Settings.Has(settings.PipelineStamps+name):
+		return nil
+	case accepts || err != nil:
+		return err
 	}
 
-	d, err := s.definition(ctx, name)
-	if err != nil {
-		return r, err
-	}
 	compiled, err := s.o.Compile(ctx, d)
 	if err != nil {
-		return r, unrepairable(err)
+		return unrepairable(err)
 	}
-	if err := s.checkResults(ctx, compiled.Plan); err != nil {
-		return r, err
-	}
-
-	if err := s.o.Pipelines.EnsureRepairsTopic(ctx); err != nil {
-		return r, err
-	}
-
-	action := "repair"
-	if r.DryRun {
-		action = "try-repair"
-	}
-	return r, s.askWithAudit(ctx, call{opRequest, name, r}, action, by)
+	return s.checkResults(ctx, compiled.Plan)
 }
 
 // checkResults refuses a compacted result topic, in which all windows of a group share one key.
@@ -102,19 +136,20 @@ func (s *Service) Cancel(ctx context.Context, name, id string, by device.Audit) 
 	if _, err := s.definition(ctx, name); err != nil {
 		return err
 	}
-	return s.askWithAudit(ctx, call{opCancel, name, pipelineapi.Repair{ID: id}}, "cancel-repair", by)
+	_, err := s.askWithAudit(ctx, call{opCancel, name, pipelineapi.Repair{ID: id}}, "cancel-repair", by)
+	return err
 }
 
-func (s *Service) askWithAudit(ctx context.Context, c call, action string, by device.Audit) error {
+func (s *Service) askWithAudit(ctx context.Context, c call, action string, by device.Audit) (*pipelineapi.RepairStatus, error) {
 	change := device.SettingChange{Setting: settings.Pipeline + c.Pipeline, Action: action, Object: "pipelines/" + c.Pipeline, Audit: by}
 	if err := s.o.Settings.Audit(ctx, change); err != nil {
-		return err
+		return nil, err
 	}
-	_, err := s.ask(ctx, c)
+	status, err := s.ask(ctx, c)
 	if err != nil {
 		settings.AuditFailure(ctx, s.o.Settings.Audit, change)
 	}
-	return err
+	return status, err
 }
 
 // Status returns the state of a pipeline's repairs. The caller must not change the result.
@@ -125,60 +160,53 @@ func (s *Service) Status(ctx context.Context, name string) (*pipelineapi.RepairS
 	return s.ask(ctx, call{Op: opStatus, Pipeline: name})
 }
 
-// Get returns a recent request.
+// Get returns a recent request. Once the request has ended, this node's queries see what it has done.
 func (s *Service) Get(ctx context.Context, name, id string) (pipelineapi.Repair, error) {
-	status, err := s.Status(ctx, name)
+	if err := s.checkPipeline(ctx, name, true); err != nil {
+		return pipelineapi.Repair{}, err
+	}
+	status, err := s.ask(ctx, call{Op: opStatus, Pipeline: name})
 	if err != nil {
 		return pipelineapi.Repair{}, err
 	}
-	for _, r := range status.Requests {
-		if r.ID == id {
-			return r, nil
-		}
+
+	r, found := requestIn(status, id)
+	switch {
+	case !found:
+		return r, fmt.Errorf("%w: the pipeline has no recent repair with the ID %.40q", device.ErrNoObject, id)
+	case r.State == pipelineapi.RepairRunning:
+		return r, nil
 	}
-	return pipelineapi.Repair{}, fmt.Errorf("%w: the pipeline has no recent repair with the ID %.40q", device.ErrNoObject, id)
+	return r, s.o.Doubts.CatchUp(ctx)
 }
 
-// Describe implements [pipelineapi.Repairs]. It adds nothing while the leader moves to another node.
+func requestIn(status *pipelineapi.RepairStatus, id string) (pipelineapi.Repair, bool) {
+	at := slices.IndexFunc(status.Requests, func(r pipelineapi.Repair) bool { return r.ID == id })
+	if at < 0 {
+		return pipelineapi.Repair{}, false
+	}
+	return status.Requests[at], true
+}
+
+// Describe implements [pipelineapi.Repairs]. It adds no status while the leader moves to another node.
 func (s *Service) Describe(ctx context.Context, list []pipelineapi.Pipeline) {
+	ctx, cancel := context.WithTimeout(ctx, describeTimeout)
+	defer cancel()
+
+	s.o.Doubts.Describe(ctx, list)
 	if !s.o.Pipelines.UsesRepairs() {
 		return
 	}
-	a := s.attempt(ctx, call{Op: opStatus}, describeTimeout)
-	writers, _ := s.o.Pipelines.Repairables() // the caller has just read the same definitions
 
+	a := s.attempt(ctx, call{Op: opStatus}, describeTimeout)
 	for i := range list {
 		p := &list[i]
-		p.Remarks = append(s.writerRemarks(p, writers, a.Statuses), p.Remarks...)
-
 		p.Repairs = a.Statuses[p.Name]
 		if a.Failure != "" && p.Repair != "" {
 			p.Repairs = &pipelineapi.RepairStatus{Problem: a.Failure}
 		}
-		if p.Repairs != nil {
-			remarks, _ := schedule.Remarks(p.Repairs, s.now())
-			p.Remarks = slices.Concat(remarks, p.Remarks) // a list shows only the first remark, which must not be a mere note
+		if p.Repairs != nil { // a list shows only the first remark, which must not be a mere note
+			p.Remarks = slices.Concat(schedule.Remarks(p.Repairs, s.now()), p.Remarks)
 		}
 	}
-}
-
-// writerRemarks names the pipelines further up a reader's chain that could not repair some windows.
-func (s *Service) writerRemarks(reader *pipelineapi.Pipeline, writers []catalog.Repairable, statuses map[string]*pipelineapi.RepairStatus) (remarks []string) {
-	seen := map[string]bool{reader.Name: true}
-	for topics := append([]string{reader.Source}, reader.Sources...); len(topics) > 0; topics = topics[1:] {
-		for i := range writers {
-			w := &writers[i]
-			if seen[w.Name] || !slices.Contains(w.Results, topics[0]) {
-				continue
-			}
-			seen[w.Name] = true
-			topics = append(topics, w.Sources...)
-
-			if _, kept := schedule.Remarks(cmp.Or(statuses[w.Name], &pipelineapi.RepairStatus{}), s.now()); len(kept) > 0 {
-				remarks = append(remarks, fmt.Sprintf("rows may be wrong or missing, because the pipeline %q, which writes topic %s, "+
-					"could not repair some windows; see the warnings of that pipeline", w.Name, topics[0]))
-			}
-		}
-	}
-	return remarks
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/repair/schedule"
+	"github.com/gemello/gemello/features/repair/tables"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -19,6 +20,7 @@ import (
 	"github.com/gemello/gemello/sql/past/recompute"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/doubts"
 	"github.com/gemello/gemello/windows/reasons"
 	"github.com/gemello/gemello/windows/rowid"
 )
@@ -36,13 +38,31 @@ type attempt struct {
 	plan       schedule.Plan
 	closure    streams.Closure
 	piece      schedule.Piece
-	refills    map[string][]recompute.Refill
+	guards     map[string]*tables.Guard // by result topic
+	missing    map[string]doubts.Set    // see [recompute.Options.Missing]
 
 	took time.Duration
 	// The rows for the next commit, with their size and their numbers.
 	rows   []eventlog.Record
 	bytes  int
 	result schedule.Result
+}
+
+// begin takes what the piece needs of the tables. It requires the lock.
+func (a *attempt) begin() {
+	a.missing = a.worker.missingRows()
+	a.guards = map[string]*tables.Guard{}
+	for _, t := range a.worker.ledger.Tables {
+		if t.Output != nil {
+			a.guards[t.Topic] = t.BeginPiece(a.piece.Repair)
+		}
+	}
+}
+
+// skips implements [recompute.Piece.Skips].
+func (a *attempt) skips(topic, device string, ends windows.Span) bool {
+	guard := a.guards[topic]
+	return guard != nil && guard.Skips(device, ends)
 }
 
 // run computes the piece, and stores the outcome. It returns an error only if the step was interrupted, or
@@ -54,12 +74,6 @@ func (a *attempt) run(ctx context.Context) error {
 		if err != nil {
 			return a.fail(err)
 		}
-
-		var outdated []schedule.Entry
-		for _, k := range outcome.Outdated {
-			outdated = append(outdated, schedule.Entry{Device: k.Device, Ends: k.Ends})
-		}
-		a.worker.ledger.NoteOutdated(a.plan, a.piece, outdated)
 		return a.finish(outcome)
 	})
 }
@@ -78,21 +92,32 @@ func (a *attempt) fail(cause error) error {
 
 	// A single window stays too large, and must not hold up the later windows.
 	if tooLarge {
-		kept := recompute.Kept{Reason: reasons.Reason{Code: reasons.TooLarge}, Ends: windows.Instant(a.piece.FirstEnd(a.plan))}
-		return a.finish(recompute.Outcome{Kept: []recompute.Kept{kept}})
+		return a.finish(a.keptWindow(reasons.Reason{Code: reasons.TooLarge}))
 	}
 
-	w.o.Logger.Warn("a repair has failed", "pipeline", w.name, "err", cause)
 	w.metrics.failures.Inc()
 	w.noteOutcome(w.name, cause)
 
-	// The same piece can succeed later, so the failure does not count against its request.
+	// The same piece can succeed later, so the failure does not count against its request. The status has the cause.
 	if errors.Is(cause, device.ErrUnavailable) || errors.Is(cause, device.ErrBusy) {
+		w.o.Logger.Info("a repair is postponed", "pipeline", w.name, "err", cause)
 		return nil
 	}
 
+	w.o.Logger.Warn("a repair has failed", "pipeline", w.name, "err", cause)
 	w.ledger.Fail(a.plan, a.piece, cause.Error())
 	return w.save(nil)
+}
+
+// keptWindow returns the outcome of a piece that leaves its only window as it is.
+func (a *attempt) keptWindow(obstacle reasons.Reason) recompute.Outcome {
+	end := windows.Instant(a.piece.FirstEnd(a.plan))
+	outcome := recompute.Outcome{Kept: []recompute.Kept{{Reason: obstacle, Ends: end}}, Tables: map[string]recompute.Findings{}}
+	for topic := range a.guards {
+		kept := doubts.Set{{Ends: a.piece.Ends, Doubt: doubts.Doubt{Obstacle: obstacle}}}
+		outcome.Tables[topic] = recompute.Findings{Computed: a.piece.Ends, Kept: kept}
+	}
+	return outcome
 }
 
 // compute waits for a place, and passes the piece's differences to add.
@@ -129,7 +154,10 @@ func (a *attempt) compute(step context.Context) (none recompute.Outcome, err err
 	})
 	defer slow.Stop()
 
-	piece := recompute.Piece{Ends: p.Ends, Devices: p.Devices, Requested: p.Request != nil, Closed: a.closure.Closed, More: p.More}
+	piece := recompute.Piece{
+		Ends: p.Ends, Devices: p.Devices, Requested: p.Request != nil, Closed: a.closure.Closed, More: p.More,
+		Skips: a.skips, Careful: p.Careful(), Force: p.Force,
+	}
 	options := a.options(place)
 	began := time.Now()
 	outcome, err := w.o.Compute(compiled, ctx, piece, options, func(c recompute.Change) error {
@@ -145,7 +173,7 @@ func (a *attempt) compute(step context.Context) (none recompute.Outcome, err err
 	return outcome, err
 }
 
-// awaitTopics waits until the piece can read the newest rows of its result topics and its refilled sources.
+// awaitTopics waits until the piece can read the newest rows of its result topics and the tables among its sources.
 func (a *attempt) awaitTopics(ctx context.Context, compiled *recompute.Pipeline) error {
 	for _, output := range compiled.Plan.Outputs {
 		if err := awaitReadable(ctx, a.worker.o.Log, output.Into); err != nil {
@@ -153,10 +181,7 @@ func (a *attempt) awaitTopics(ctx context.Context, compiled *recompute.Pipeline)
 		}
 	}
 
-	for topic, refills := range a.refills {
-		if len(refills) == 0 {
-			continue
-		}
+	for topic := range a.missing {
 		if err := awaitReadable(ctx, a.worker.o.Log, topic); err != nil {
 			return err
 		}
@@ -173,11 +198,8 @@ func (a *attempt) options(place *pastsql.RepairPlace) recompute.Options {
 		Now:      w.o.Now(),
 		Stamp:    a.closure.Stamp,
 		Followed: a.closure.Followed,
-		Refills:  a.refills,
+		Missing:  a.missing,
 		Writers:  w.writers(),
-	}
-	for _, h := range a.closure.Holes {
-		o.Holes = append(o.Holes, recompute.Hole{Topic: h.Topic, Rows: h.Span, Since: h.Restored.UnixMilli()})
 	}
 
 	if request := a.piece.Request; request != nil {
@@ -255,7 +277,7 @@ func (a *attempt) add(ctx context.Context, c recompute.Change) error {
 // finish commits the last rows together with the end of the piece. It requires the lock.
 func (a *attempt) finish(outcome recompute.Outcome) error {
 	w := a.worker
-	a.result.Unchanged = outcome.Unchanged
+	a.result.Unchanged, a.result.Incomplete, a.result.Emptied = outcome.Unchanged, outcome.Incomplete, outcome.Emptied
 	for _, k := range outcome.Kept {
 		k.Reason.Device = k.Device // the ledger keeps the reports on different devices apart
 		a.result.Kept = append(a.result.Kept, schedule.Report{Reason: k.Reason, Ends: k.Ends, Rows: k.Rows, At: w.now()})
@@ -263,6 +285,12 @@ func (a *attempt) finish(outcome recompute.Outcome) error {
 
 	a.piece.Ends.Until = max(a.piece.Ends.Until, outcome.LastEnd) // the piece may have grown
 	w.ledger.NoteRemarks(a.piece, outcome.Remarks, w.now())
+	if r := a.piece.Request; r != nil {
+		r.AddTotals(outcome.Totals)
+	}
+
+	a.passOn(outcome.Tables)
+	w.ledger.Settle(a.plan, a.piece, a.guards, outcome.Tables, w.now())
 	w.ledger.Finish(a.plan, a.piece, a.took, w.now())
 	if err := a.commit(); err != nil {
 		return err
@@ -272,6 +300,20 @@ func (a *attempt) finish(outcome recompute.Outcome) error {
 	w.metrics.records.Add(float64(outcome.Records))
 	w.noteOutcome(w.name, nil)
 	return nil
+}
+
+// passOn tells the readers of the tables which rows have changed, before the tables forget what those rows lacked.
+func (a *attempt) passOn(found map[string]recompute.Findings) {
+	if a.piece.DryRun {
+		return
+	}
+
+	for topic, f := range found {
+		if t := a.worker.ledger.Table(topic); t != nil {
+			incomplete := t.Entries.Where(func(e doubts.Entry) bool { return e.State == doubts.Incomplete })
+			a.worker.passOn(t, a.piece.Repair, f.Written, f.Written.Common(incomplete))
+		}
+	}
 }
 
 // commit requires the lock.

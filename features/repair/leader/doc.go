@@ -5,7 +5,7 @@
 //
 // Guarantees:
 //
-//   - A mark or an acknowledged request stays in the log until its rows, or a report, are committed.
+//   - A mark or an acknowledged request stays in the log until its rows, or the doubt about them, are committed.
 //   - No transaction is open while a piece is computed, so readers of live rows do not wait for a repair.
-//   - Until a pipeline or a request claims the topic of repairs, the package does not use the log.
+//   - Until a pipeline, a request or a restore needs the topic of repairs, the package does not use the log.
 package leader

@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"sync"
@@ -10,8 +11,9 @@ import (
 
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams"
-	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/api/pipelineapi"
+	"github.com/gemello/gemello/features/repair/follower"
+	"github.com/gemello/gemello/features/repair/graph"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/nodecall"
 	"github.com/gemello/gemello/internal/pause"
@@ -28,6 +30,9 @@ type Options struct {
 	Settings  *settings.Settings
 	Pipelines Pipelines
 	Past      pastsql.Repairs
+	Doubts    *follower.Follower
+	// TypeUses is [pastsql.Types.Uses].
+	TypeUses func(reads func(field string) bool) []pastsql.TypeUse
 	// Compile compiles a stored definition, for use until ctx ends.
 	Compile func(context.Context, pipeline.Definition) (*recompute.Pipeline, error)
 	// Compute is [recompute.Pipeline.Run], unless a test wraps that method.
@@ -45,7 +50,6 @@ type Options struct {
 type Pipelines interface {
 	UsesRepairs() bool
 	EnsureRepairsTopic(ctx context.Context) error
-	Repairables() ([]catalog.Repairable, error)
 	Closed(ctx context.Context, name string) (streams.Closure, error)
 	AwaitClosed(ctx context.Context, name string, ends ...windows.Tick) error
 }
@@ -54,6 +58,7 @@ type Pipelines interface {
 type Service struct {
 	o       Options
 	topic   string
+	known   *graph.Settings
 	metrics *metrics
 
 	// mu guards the following. It is never held during I/O, so the status stays available while the log is slow.
@@ -74,18 +79,23 @@ type setback struct {
 // New returns a service that does not lead yet.
 func New(o Options) *Service {
 	return &Service{
-		o: o, topic: eventlog.RepairsTopic(o.Hub).Name, metrics: newMetrics(o.Registerer),
+		o: o, topic: eventlog.RepairsTopic(o.Hub).Name, known: o.Doubts.Settings(), metrics: newMetrics(o.Registerer),
 		statuses: map[string]*pipelineapi.RepairStatus{}, setbacks: map[string]setback{},
 	}
 }
 
 func (s *Service) now() time.Time { return s.o.Now().UTC().Truncate(time.Millisecond) }
 
+// stampsOf returns the stamps of a pipeline, which the caller must not change.
+func (s *Service) stampsOf(name string) *settings.Stamps {
+	return cmp.Or(s.known.Stamps()[name], &settings.Stamps{})
+}
+
 // Lead runs the repairs of the hub until ctx ends.
 func (s *Service) Lead(ctx context.Context) {
 	err := pause.Until(ctx, func() (bool, <-chan struct{}) {
 		changed := s.o.Settings.NextChange()
-		return s.o.Pipelines.UsesRepairs(), changed
+		return s.o.Pipelines.UsesRepairs() || s.known.HasNotes(), changed
 	})
 	if err != nil {
 		return

@@ -12,16 +12,14 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/marks"
 	"github.com/gemello/gemello/actors/streams/catalog"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/features/repair/graph"
 	"github.com/gemello/gemello/features/repair/schedule"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
 const (
-	// ledgerPrefix is followed by the name of a pipeline.
-	ledgerPrefix = "s/"
-	// maxMerged is how many records with marks may wait for the next commit to delete them.
-	maxMerged = 1024
 	// markInterval is the pause between two reads of marks, so that the parts of an upload share a round.
 	markInterval = time.Second
 	// maxPieces is how many pieces may run, or wait for the place of a query, at the same time.
@@ -30,11 +28,11 @@ const (
 
 // term is the work of a leader with one producer.
 //
-//  1. The term fences earlier leaders, and then reads the ledgers and the remaining marks from the topic.
-//  2. It merges those marks, and each later mark, into the ledgers in memory.
+//  1. The term fences earlier leaders, and then reads the ledgers, tables and remaining marks from the topic.
+//  2. It merges those marks, and each later mark, into the ledgers, and commits them for the other nodes to see.
 //  3. Each ledger has a [worker], which runs one piece at a time. So a pipeline that waits or fails holds up no
 //     other pipeline, and two pieces never compare with the same rows.
-//  4. Each commit has some rows, all changed ledgers, and the deletions of the merged marks. The topic
+//  4. Each commit has some rows, all changed ledgers and tables, and the deletions of the merged marks. The topic
 //     therefore has each mark either as a record or in a ledger.
 //
 // Any failed commit ends the term. Going on with a new producer would fence a successor, and overwrite that
@@ -50,12 +48,15 @@ type term struct {
 	writing  sync.Mutex // guards the following and the workers' fields, and is held during a commit
 	producer *eventlog.Term
 	workers  map[string]*worker
-	obsolete []string // the keys that the next commit deletes
+	stored   map[string][]byte // the values of the ledgers and tables in the topic, by key
+	obsolete []string          // the keys that the next commit deletes
+	merged   int64             // the offset before which all marks are merged
+	moved    chan struct{}     // is closed when merged changes
 }
 
 // runTerm returns why the term has ended.
 func (s *Service) runTerm(ctx context.Context) (err error) {
-	t := &term{Service: s, workers: map[string]*worker{}, places: make(chan struct{}, maxPieces)}
+	t := &term{Service: s, workers: map[string]*worker{}, stored: map[string][]byte{}, places: make(chan struct{}, maxPieces), moved: make(chan struct{})}
 	t.ctx, t.end = context.WithCancelCause(ctx)
 	defer t.end(nil)
 
@@ -104,6 +105,9 @@ func (t *term) follow() error {
 	defer reader.Close()
 	reader.Assign(t.topic, 0, next)
 
+	if err := t.moveTo(next); err != nil {
+		return err
+	}
 	t.setTerm(t, "")
 	t.running.Go(t.followSettings)
 
@@ -112,6 +116,7 @@ func (t *term) follow() error {
 		added := map[string][]byte{}
 		for _, b := range batches {
 			err = cmp.Or(err, b.Err)
+			next = max(next, b.Next)
 			for _, r := range b.Records {
 				if key := string(r.Key); r.Value != nil && strings.HasPrefix(key, marks.KeyPrefix) {
 					added[key] = r.Value
@@ -123,10 +128,42 @@ func (t *term) follow() error {
 			pause.For(t.ctx, markInterval) // the rest of a short upload arrives, so its rows get one new version
 			err = t.merge(added)
 		}
+		if err == nil {
+			err = t.moveTo(next)
+		}
 		if err != nil {
 			return fmt.Errorf("cannot follow the topic %s: %w", t.topic, err)
 		}
 	}
+}
+
+func (t *term) moveTo(offset int64) error {
+	return t.locked(func() error {
+		t.merged = offset
+		close(t.moved)
+		t.moved = make(chan struct{})
+		return nil
+	})
+}
+
+// awaitMarks returns when the term has merged all marks that were written before the call.
+func (t *term) awaitMarks(ctx context.Context) error {
+	bounds, err := t.o.Log.PartitionOffsets(ctx, t.topic, 0)
+	if err != nil {
+		return err
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	err = pause.Until(ctx, func() (bool, <-chan struct{}) {
+		t.writing.Lock()
+		defer t.writing.Unlock()
+		return t.merged >= bounds.High, t.moved
+	})
+	if err != nil {
+		return fmt.Errorf("a writer of the topic %s has not ended its transaction%.0w", t.topic, device.ErrUnavailable)
+	}
+	return nil
 }
 
 // load merges the newest value of each key, and returns the offset of the next record.
@@ -151,26 +188,11 @@ func (t *term) load() (int64, error) {
 	return bounds.High, t.merge(values)
 }
 
-// merge takes stored ledgers and records with marks, by their keys.
+// merge takes stored ledgers, tables and records with marks, by their keys.
 func (t *term) merge(values map[string][]byte) error {
-	ledgers := map[string]*schedule.Ledger{}
-	marked := map[string][]marks.Mark{}
-	var keys []string
-	for key, value := range values {
-		var list []marks.Mark
-		var err error
-		if name, ok := strings.CutPrefix(key, ledgerPrefix); ok {
-			ledgers[name], err = schedule.Decode(value)
-		} else if strings.HasPrefix(key, marks.KeyPrefix) {
-			list, err = marks.Decode(value)
-			keys = append(keys, key)
-		}
-		if err != nil {
-			return fmt.Errorf("record %.80q: %w", key, err)
-		}
-		for _, m := range list {
-			marked[m.Pipeline] = append(marked[m.Pipeline], m)
-		}
+	d, err := decode(values)
+	if err != nil {
+		return err
 	}
 
 	// With older settings, a new pipeline would pass for a deleted pipeline.
@@ -179,30 +201,30 @@ func (t *term) merge(values map[string][]byte) error {
 	}
 
 	return t.locked(func() error {
-		for name, ledger := range ledgers {
+		maps.Copy(t.stored, d.stored)
+		for name, ledger := range d.ledgers {
 			t.start(name, ledger).refresh()
 		}
-		for name, list := range marked {
+		for name, list := range d.marks {
 			if w := t.worker(name); w != nil {
 				w.mark(list)
 			}
 		}
 
-		t.obsolete = append(t.obsolete, keys...)
-		if len(t.obsolete) < maxMerged {
-			return nil
-		}
+		t.obsolete = append(t.obsolete, d.markKeys...)
 		return t.commit(nil)
 	})
 }
 
-// followSettings passes edits and deletions of pipelines to their workers.
+// followSettings passes changes of the pipelines and the device types to the workers.
 func (t *term) followSettings() {
 	_ = pause.Until(t.ctx, func() (bool, <-chan struct{}) { // runTerm returns the cause of the end
 		changed := t.o.Settings.NextChange()
 		err := t.locked(func() error {
-			for _, w := range t.workers {
-				w.refresh()
+			for _, name := range t.needingWorkers() {
+				if w := t.worker(name); w != nil && !w.isUpToDate() {
+					pause.Wake(w.wake)
+				}
 			}
 			return t.commit(nil)
 		})
@@ -210,7 +232,23 @@ func (t *term) followSettings() {
 	})
 }
 
-// worker returns the worker of a pipeline, or nil if the pipeline does not exist. It requires the lock.
+// needingWorkers returns the pipelines whose tables have doubtful windows, or can get some without a mark.
+func (t *term) needingWorkers() []string {
+	names := slices.Collect(maps.Keys(t.workers))
+	g := t.known.Graph()
+	for _, name := range g.Names() {
+		p := g.Pipeline(name)
+		hasHoles := slices.ContainsFunc(p.Outputs, func(o *graph.Output) bool { return len(t.holesIn(o.Topic)) > 0 })
+		if p.Repair > 0 || len(t.stampsOf(name).Notes) > 0 || hasHoles {
+			names = append(names, name)
+		}
+	}
+
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// worker returns the worker of a pipeline, or nil if the hub has neither that pipeline nor its tables. It requires the lock.
 func (t *term) worker(name string) *worker {
 	if t.workers[name] == nil {
 		t.start(name, &schedule.Ledger{})
@@ -228,15 +266,14 @@ func (t *term) change(ctx context.Context, c call) error {
 	return t.locked(func() error {
 		w := t.worker(c.Pipeline)
 		switch {
-		case w == nil:
+		case w == nil || (w.deleted && !c.Repair.Accept):
 			return catalog.ErrNoPipeline
 		case c.Op == opCancel: // possible even if the pipeline cannot be repaired
-			w.ledger.Cancel(c.Repair.ID)
-			w.interrupt()
-		case w.obstacle != nil:
+			w.cancel(c.Repair.ID)
+		case w.obstacle != nil && !c.Repair.Accept:
 			return unrepairable(w.obstacle)
 		default:
-			if err := w.ledger.Request(w.plan, c.Repair); err != nil {
+			if err := w.request(c.Repair); err != nil {
 				return err
 			}
 		}
@@ -256,9 +293,9 @@ func (t *term) commit(records []eventlog.Record) error {
 	changed := slices.DeleteFunc(slices.Collect(maps.Values(t.workers)), func(w *worker) bool { return !w.changed })
 	var failure error
 	for _, w := range changed {
-		value, err := w.ledger.Encode()
+		values, err := w.encode()
 		failure = cmp.Or(failure, err)
-		records = append(records, eventlog.Record{Topic: t.topic, Key: []byte(ledgerPrefix + w.name), Value: value})
+		records = append(records, t.recordsFor(values)...)
 	}
 
 	if failure == nil && len(records) > 0 {

@@ -8,6 +8,9 @@ import (
 	"github.com/gemello/gemello/windows/remark"
 )
 
+// findingLife is how long a status shows a finding, or a request that has failed.
+const findingLife = 7 * 24 * time.Hour
+
 // Findings has one count for each kind of input that repairs did not use as it was sent. The live pipeline
 // cannot report that input, because it never evaluates late or imported readings.
 //
@@ -39,7 +42,7 @@ func (l *Ledger) NoteRemarks(p Piece, remarks remark.Tally, now time.Time) {
 
 // current returns a copy of the counts that have not expired.
 func (f Findings) current(now time.Time) Findings {
-	return slices.DeleteFunc(slices.Clone(f), func(c remark.Count) bool { return now.Sub(c.Last.Time()) > reportLife })
+	return slices.DeleteFunc(slices.Clone(f), func(c remark.Count) bool { return now.Sub(c.Last.Time()) > findingLife })
 }
 
 func (f Findings) warnings(now time.Time) []string {

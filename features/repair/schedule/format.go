@@ -10,8 +10,12 @@ import (
 	"github.com/gemello/gemello/windows/reasons"
 )
 
-// formatVersion is that of a stored ledger, which docs/internals/formats/repairs.md describes.
-const formatVersion = 1
+const (
+	// KeyPrefix begins the key of a stored ledger, and is followed by the name of its pipeline.
+	KeyPrefix = "s/"
+	// formatVersion is that of a stored ledger, which docs/internals/formats/repairs.md describes.
+	formatVersion = 1
+)
 
 // Encode returns the stored form of the ledger.
 func (l *Ledger) Encode() ([]byte, error) {
@@ -35,13 +39,14 @@ type storedEntry struct {
 	Device string       `json:"device,omitempty"`
 	First  windows.Tick `json:"first"`
 	Last   windows.Tick `json:"last"`
+	Since  windows.Tick `json:"since,omitempty"`
 }
 
 // MarshalJSON implements [json.Marshaler].
 func (s Set) MarshalJSON() ([]byte, error) {
 	stored := make([]storedEntry, len(s))
 	for i, e := range s {
-		stored[i] = storedEntry{Device: e.Device, First: e.Ends.First(), Last: e.Ends.Last()}
+		stored[i] = storedEntry{Device: e.Device, First: e.Ends.First(), Last: e.Ends.Last(), Since: e.Since}
 	}
 	return json.Marshal(stored)
 }
@@ -55,7 +60,7 @@ func (s *Set) UnmarshalJSON(value []byte) error {
 
 	*s = make(Set, len(stored))
 	for i, e := range stored {
-		(*s)[i] = Entry{Device: e.Device, Ends: windows.Between(e.First, e.Last)}
+		(*s)[i] = pendingEntry(e.Device, windows.Between(e.First, e.Last), e.Since)
 	}
 	return nil
 }
@@ -68,11 +73,14 @@ type storedRequest struct {
 	Cause   string    `json:"cause,omitempty"`
 	Percent int       `json:"percent"` // always 0
 	Result
-	OpenFrom time.Time    `json:"openFrom,omitzero"`
-	Done     windows.Tick `json:"done"`
-	Last     windows.Tick `json:"last"`
-	Findings Findings     `json:"findings,omitempty"`
-	Slack    windows.Tick `json:"slack,omitempty"`
+	OpenFrom time.Time                 `json:"openFrom,omitzero"`
+	Done     windows.Tick              `json:"done"`
+	Last     windows.Tick              `json:"last"`
+	Findings Findings                  `json:"findings,omitempty"`
+	Planned  bool                      `json:"planned,omitempty"`
+	Chain    []string                  `json:"chain,omitempty"`
+	Accepted int                       `json:"accepted,omitempty"`
+	Totals   []pipelineapi.ColumnTotal `json:"totals,omitempty"`
 }
 
 // MarshalJSON implements [json.Marshaler].
@@ -80,7 +88,8 @@ func (r *Request) MarshalJSON() ([]byte, error) {
 	return json.Marshal(storedRequest{
 		ID: r.ID, RepairRequest: r.RepairRequest, Created: r.Created,
 		State: r.State, Cause: r.Cause, Result: r.Result, OpenFrom: r.OpenFrom, Findings: r.Findings,
-		Done: r.Left.After, Last: r.Left.Until, Slack: r.Slack,
+		Done: r.Left.After, Last: r.Left.Until,
+		Planned: r.Planned, Chain: r.Chain, Accepted: r.Accepted, Totals: r.Totals,
 	})
 }
 
@@ -94,7 +103,8 @@ func (r *Request) UnmarshalJSON(value []byte) error {
 	*r = Request{
 		ID: s.ID, RepairRequest: s.RepairRequest, Created: s.Created,
 		State: s.State, Cause: s.Cause, Result: s.Result, OpenFrom: s.OpenFrom, Findings: s.Findings,
-		Left: windows.Span{After: s.Done, Until: s.Last}, Slack: s.Slack,
+		Left:    windows.Span{After: s.Done, Until: s.Last},
+		Planned: s.Planned, Chain: s.Chain, Accepted: s.Accepted, Totals: s.Totals,
 	}
 	return nil
 }

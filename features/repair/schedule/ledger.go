@@ -1,13 +1,15 @@
 package schedule
 
 import (
-	"encoding/json"
+	"cmp"
+	"maps"
 	"slices"
 	"time"
-	"unicode/utf8"
 
 	"github.com/gemello/gemello/actors/partition/marks"
+	"github.com/gemello/gemello/features/repair/tables"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/doubts"
 	"github.com/gemello/gemello/windows/reasons"
 )
 
@@ -15,11 +17,9 @@ const (
 	// A round begins every roundInterval at most, but an idle pipeline saves up to spareRounds.
 	roundInterval = 10 * time.Second
 	spareRounds   = 3
-	// maxDeviceBytes is the length of the longest device ID. The column deviceId of a topic can be longer.
-	maxDeviceBytes = 128
 )
 
-// Ledger is the pending work of one pipeline, with the reports on finished work. The zero value is empty.
+// Ledger is the pending work of one pipeline, with its tables and its recent requests. The zero value is empty.
 //
 // Marks are repaired in rounds:
 //
@@ -37,7 +37,7 @@ type Ledger struct {
 	Reach   windows.Tick `json:"reach"`
 	Pending Set          `json:"pending,omitempty"`
 	Round   Set          `json:"round,omitempty"`
-	// Outdated has the windows whose newest repair has met readings that need a reread.
+	// Outdated is only in the ledgers of earlier releases: see [Ledger.TakeReports].
 	Outdated Set `json:"outdated,omitempty"`
 
 	Requests []*Request `json:"requests,omitempty"`
@@ -51,6 +51,9 @@ type Ledger struct {
 	// Findings are those of the automatic repairs since the last edit.
 	Findings Findings `json:"findings,omitempty"`
 
+	// Tables have records of their own, because they outlast the pipeline, and an earlier release would drop them.
+	Tables []*tables.Table `json:"-"`
+
 	size      size
 	turn      int
 	nextRound time.Time
@@ -63,7 +66,7 @@ func (l *Ledger) Follow(plan Plan, edition uint32) {
 		return
 	}
 
-	entries := slices.Concat(l.Pending, l.Round)
+	entries := Set(l.Queue())
 	for i, e := range entries {
 		sameWindows := plan.Reach() == l.Reach && plan.NextEnd(e.Ends.After) == e.Ends.First()
 		if !sameWindows { // the marked readings can be anywhere in the old windows
@@ -76,38 +79,87 @@ func (l *Ledger) Follow(plan Plan, edition uint32) {
 	l.Edition = edition
 	l.Reach = plan.Reach()
 	l.Findings = nil
+	if l.Rest != nil && l.Rest.Doubtful { // the owner has not seen the doubts that the edit adds
+		l.Rest = nil
+	}
 	for _, r := range l.unfinished() {
 		r.start(plan)
 	}
 }
 
-// Mark adds the windows that marks can affect.
-func (l *Ledger) Mark(plan Plan, list []marks.Mark, now time.Time) {
-	var entries []Entry
-	for _, m := range list {
-		e := Entry{Ends: plan.Affected(m.Events)}
-		if storable(m.Device) {
-			e.Device = m.Device
-		}
-		if !e.Ends.IsEmpty() {
-			entries = append(entries, e)
-		}
+// Table returns the table of a topic, or nil.
+func (l *Ledger) Table(topic string) *tables.Table {
+	at := slices.IndexFunc(l.Tables, func(t *tables.Table) bool { return t.Topic == topic })
+	if at < 0 {
+		return nil
+	}
+	return l.Tables[at]
+}
 
-		if storable(m.Sender) {
+// Queue returns the pending windows.
+func (l *Ledger) Queue() doubts.Set { return doubts.Set(slices.Concat(l.Pending, l.Round)) }
+
+// IsBlank reports whether the ledger has never had any work.
+func (l *Ledger) IsBlank() bool {
+	return len(l.Pending)+len(l.Round)+len(l.Requests)+len(l.Senders) == 0 && l.Repairs == 0 && l.Rest == nil && !l.HasReports()
+}
+
+// Mark adds the windows that marks can affect. Without a plan, no repair can follow, so they become outdated.
+func (l *Ledger) Mark(plan Plan, list []marks.Mark, now time.Time) {
+	since := windows.TickOf(now)
+	byCause := map[reasons.Code][]marks.Mark{}
+	for _, m := range list {
+		byCause[m.Cause] = append(byCause[m.Cause], m)
+		if doubts.IsStorable(m.Sender) {
 			l.noteSender(m.Sender, now)
 		}
 	}
-	l.Pending = l.Pending.with(plan, entries...)
+
+	for _, t := range l.Tables {
+		if t.Output == nil && plan != nil { // the pipeline writes another topic now
+			continue
+		}
+
+		for _, cause := range slices.Sorted(maps.Keys(byCause)) {
+			changed := windowsOf(byCause[cause], t.Affected, since)
+			if cause == "" && plan != nil {
+				t.Reopen(changed, since)
+			} else {
+				t.Add(changed, reasons.Reason{Code: cmp.Or(cause, reasons.InputChanged)}, since)
+			}
+		}
+	}
+
+	if plan != nil {
+		l.Pending = l.Pending.with(plan, windowsOf(byCause[""], plan.Affected, since)...)
+	}
 }
 
-// storable reports whether JSON stores a device's ID exactly, and in little space.
-func storable(id string) bool {
-	quoted, _ := json.Marshal(id) // a string always encodes
-	return id != "" && len(quoted) <= maxDeviceBytes+len(`""`) && utf8.ValidString(id)
+func windowsOf(list []marks.Mark, affected func(events windows.Span) windows.Span, since windows.Tick) (entries doubts.Set) {
+	for _, m := range list {
+		entries = append(entries, pendingEntry(m.Device, affected(m.Events), since))
+	}
+	return entries
+}
+
+// Enqueue makes some windows pending. Without a plan, they wait until the pipeline has one again.
+func (l *Ledger) Enqueue(plan Plan, due doubts.Set, now time.Time) {
+	var grid doubts.Grid = doubts.AnyTime{}
+	if plan != nil {
+		grid = plan
+	}
+
+	due = due.Changed(func(e *doubts.Entry) { *e = pendingEntry(e.Device, e.Ends, windows.TickOf(now)) })
+	l.Pending = Set(doubts.Set(l.Pending).With(grid, due...))
 }
 
 // beginRound makes step 2, if a round is needed and allowed.
 func (l *Ledger) beginRound(plan Plan, closed windows.Tick, now time.Time) {
+	if l.runsRemedy() { // its pieces take what they compute out of the round
+		due, open := l.Pending.cut(plan, closed, nil)
+		l.Round, l.Pending = l.Round.with(plan, due...), open
+		return
+	}
 	if len(l.Round) > 0 || !l.Pending.hasClosed(closed) {
 		return
 	}
@@ -118,15 +170,38 @@ func (l *Ledger) beginRound(plan Plan, closed windows.Tick, now time.Time) {
 	}
 
 	l.Round, l.Pending = l.Pending.cut(plan, closed, nil)
+	l.dropFrozen(plan)
+
 	saved := min(max(now.Sub(l.nextRound), 0), spareRounds*roundInterval)
 	l.nextRound = now.Add(roundInterval - saved)
+}
+
+// dropFrozen spares the round the windows that no table lets it write. Those stay in doubt as they are.
+func (l *Ledger) dropFrozen(plan Plan) {
+	var writable doubts.Set
+	hasFrozen := false
+	for _, t := range l.Tables {
+		if t.Output != nil {
+			frozen := t.Frozen()
+			hasFrozen = hasFrozen || len(frozen) > 0
+			writable = append(writable, doubts.Set(l.Round).Without(frozen).OnGrid(t.Grid())...)
+		}
+	}
+
+	if hasFrozen {
+		l.Round = Set(nil).with(plan, writable...)
+	}
 }
 
 // Awaited returns the span from the first to the last end of the windows that are still to be repaired, and
 // reports whether any work is left. The span can be empty while a request waits for [Ledger.Conclude].
 func (l *Ledger) Awaited(plan Plan) (ends windows.Span, pending bool) {
+	if plan == nil {
+		return windows.Span{}, false
+	}
+
 	first, last := windows.MaxTick, windows.Unset
-	for _, e := range slices.Concat(l.Pending, l.Round) {
+	for _, e := range l.Queue() {
 		first = min(first, e.Ends.First())
 		last = max(last, e.Ends.Last())
 	}
@@ -137,30 +212,32 @@ func (l *Ledger) Awaited(plan Plan) (ends windows.Span, pending bool) {
 	return windows.Between(first, last), last != windows.Unset
 }
 
-// Abandon turns all pending work and further marks into a report, because the pipeline can no longer be
-// repaired. It returns false if there was nothing to report.
-func (l *Ledger) Abandon(list []marks.Mark, reason reasons.Reason, now time.Time) bool {
-	var abandoned []windows.Span
-	for _, e := range slices.Concat(l.Pending, l.Round) {
-		abandoned = append(abandoned, e.Ends)
-	}
-	for _, m := range list { // without a plan, only the last known reach says which windows a mark affects
-		abandoned = append(abandoned, m.Events.Widen(0, l.Reach))
-	}
-	if l.Rest != nil {
-		abandoned = append(abandoned, windows.Between(l.Rest.Left.After, l.Rest.Left.Last()))
-	}
-	for _, ends := range abandoned {
-		l.report(Report{Reason: reason, Ends: ends, At: now})
-	}
-
-	requests := l.unfinished()
-	for _, r := range requests {
-		r.fail(reason.Text())
-	}
-
-	l.Pending = nil
-	l.Round = nil
+// Abandon ends all work, because the pipeline can no longer be repaired. The pending windows become outdated. Abandon
+// returns false if there was no work.
+func (l *Ledger) Abandon(cause string, now time.Time) bool {
+	hadWork := len(l.Queue()) > 0 || l.Rest != nil
+	l.GiveUpQueue(now)
 	l.Rest = nil
-	return len(abandoned)+len(requests) > 0
+
+	for _, r := range l.Running() {
+		if !r.Accept { // that needs no plan
+			r.fail(cause)
+			hadWork = true
+		}
+	}
+	return hadWork
+}
+
+// GiveUpQueue makes the pending windows outdated.
+func (l *Ledger) GiveUpQueue(now time.Time) {
+	for _, t := range l.Tables {
+		t.Add(l.Queue(), reasons.Reason{Code: reasons.InputChanged}, windows.TickOf(now))
+	}
+	l.Pending, l.Round = nil, nil
+}
+
+// Retire returns the ledger of a pipeline that has been deleted. A new pipeline of that name repairs its pending windows.
+func (l *Ledger) Retire() *Ledger {
+	queue := Set(l.Queue().With(doubts.AnyTime{}))
+	return &Ledger{Edition: l.Edition, Reach: l.Reach, Pending: queue, Result: Result{Kept: l.Result.Kept}, Outdated: l.Outdated, Tables: l.Tables}
 }

@@ -2,10 +2,14 @@ package schedule
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/gemello/gemello/api/pipelineapi"
+	"github.com/gemello/gemello/features/repair/tables"
+	"github.com/gemello/gemello/sql/past/recompute"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/doubts"
 )
 
 const (
@@ -23,8 +27,12 @@ type Piece struct {
 	Devices []string     // sorted; nil for all devices
 	Request *Request     // nil if marks have caused the piece
 	// These fields describe the request. More says that the request goes on after Ends.
-	DryRun, PresentTwins, More bool
+	DryRun, PresentTwins, Force, More bool
+	Repair                            tables.Repair
 }
+
+// Careful reports whether the piece must keep the rows that it would withdraw, or in which it would empty a value.
+func (p Piece) Careful() bool { return p.Repair == tables.Remedy && !p.Force }
 
 // Long reports whether the piece should be split after [SlowPiece]. Each part of a short piece would read
 // almost as much as the whole piece.
@@ -60,7 +68,7 @@ func (s *size) shrink(plan Plan, p Piece) bool {
 	switch {
 	case p.severalWindows(plan):
 		s.length = max(p.length()/4, 1)
-	case len(p.Devices) > 1:
+	case len(p.Devices) > 1 && p.Request == nil:
 		*s = size{length: 1, devices: len(p.Devices) / 2}
 	default:
 		return false
@@ -71,7 +79,7 @@ func (s *size) shrink(plan Plan, p Piece) bool {
 // grow allows pieces that are twice as large as p.
 func (s *size) grow(plan Plan, p Piece) {
 	s.length = max(cmp.Or(s.length, windows.Day), 2*(plan.NextEnd(p.Ends.Last())-p.Ends.First()))
-	s.devices = min(2*s.devices, maxEntries)
+	s.devices = min(2*s.devices, doubts.MaxEntries)
 }
 
 func (l *Ledger) sizeOf(p Piece) *size {
@@ -87,14 +95,14 @@ func (l *Ledger) Next(plan Plan, closed windows.Tick, now time.Time) (Piece, boo
 	l.beginRound(plan, closed, now)
 
 	var ready []Piece
-	if l.Round.hasClosed(closed) {
+	if l.Round.hasClosed(closed) && !l.runsRemedy() {
 		p := l.Round.oldest(plan, l.size)
 		p.Ends = p.Ends.Common(windows.UpTo(closed))
 		ready = append(ready, p)
 	}
 	for _, r := range l.unfinished() {
-		if r.due(plan, closed) {
-			ready = append(ready, r.nextPiece(plan, closed))
+		if p, due := l.nextPiece(plan, r, closed); due {
+			ready = append(ready, p)
 		}
 	}
 	if len(ready) == 0 {
@@ -116,13 +124,38 @@ func (l *Ledger) Count(p Piece, rows Result) {
 	total.Changed += rows.Changed
 	total.Withdrawn += rows.Withdrawn
 	total.Unchanged += rows.Unchanged
+	total.Incomplete += rows.Incomplete
+	total.Emptied += rows.Emptied
 
-	for _, k := range rows.Kept {
-		if total == &l.Result {
-			l.report(k)
-		} else {
+	// The tables know what automatic repairs have kept.
+	if p.hasOwnResult() {
+		for _, k := range rows.Kept {
 			total.Kept = withReport(total.Kept, k)
 		}
+	}
+}
+
+// Settle tells the tables what a piece has found, before [Ledger.Finish]. guards are those of the piece, by topic.
+func (l *Ledger) Settle(plan Plan, p Piece, guards map[string]*tables.Guard, found map[string]recompute.Findings, now time.Time) {
+	if p.DryRun {
+		return
+	}
+
+	answered, others := l.Round.cut(plan, p.Ends.Last(), p.Devices)
+	piece := tables.Piece{Repair: p.Repair, Devices: p.Devices, Pending: doubts.Set(answered)}
+
+	var uncomputed doubts.Set
+	for topic, f := range found {
+		if t := l.Table(topic); t != nil && guards[topic] != nil {
+			t.Settle(piece, guards[topic], f, windows.TickOf(now))
+			uncomputed = slices.Concat(uncomputed, f.Kept, f.Lacking)
+		}
+	}
+
+	// What a remedy has kept stays pending, because an automatic repair needs no consent.
+	if p.Repair == tables.Remedy {
+		earlier := doubts.Set(answered).Within(windows.UpTo(p.Ends.After))
+		l.Round = others.with(plan, slices.Concat(earlier, doubts.Set(answered).Common(uncomputed))...)
 	}
 }
 

@@ -1,26 +1,32 @@
 package schedule
 
 import (
+	"math"
 	"slices"
 	"time"
 
+	"github.com/gemello/gemello/api/pipelineapi"
+	"github.com/gemello/gemello/sql/past/recompute"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/reasons"
 )
 
 const (
 	maxReports     = 8
+	maxTotals      = 64
 	maxReasonRunes = 600
-	reportLife     = 7 * 24 * time.Hour
 )
 
 // Result says what repairs have done with the rows that they compared.
 type Result struct {
-	Added     int64    `json:"added"`
-	Changed   int64    `json:"changed"`
-	Withdrawn int64    `json:"withdrawn"`
-	Unchanged int64    `json:"unchanged"`
-	Kept      []Report `json:"kept,omitempty"`
+	Added     int64 `json:"added"`
+	Changed   int64 `json:"changed"`
+	Withdrawn int64 `json:"withdrawn"`
+	Unchanged int64 `json:"unchanged"`
+	// Kept is that of a request. Only earlier releases store it for automatic repairs too.
+	Kept       []Report `json:"kept,omitempty"`
+	Incomplete int64    `json:"incomplete,omitempty"`
+	Emptied    int64    `json:"emptied,omitempty"`
 }
 
 // Report describes windows that could not be repaired, and whose rows therefore stay as they are.
@@ -31,20 +37,9 @@ type Report struct {
 	At     time.Time // of the newest attempt
 }
 
-// report adds a report to the result of the automatic repairs.
-func (l *Ledger) report(k Report) {
-	l.Result.Kept = withReport(l.Result.Kept, k)
-
-	for _, r := range l.Running() {
-		if passed := k.Ends.First() <= r.Left.After; passed {
-			r.afterReports = false
-		}
-	}
-}
-
 // withReport returns a new list that has one report for each reason.
 func withReport(list []Report, k Report) []Report {
-	list = current(list, k.At)
+	list = slices.Clone(list)
 	k.Reason.Subject = shortened(k.Reason.Subject)
 	k.Reason.Device = shortened(k.Reason.Device)
 
@@ -75,39 +70,28 @@ func shortened(text string) string {
 	return text
 }
 
-// current returns a copy of the reports that have not expired.
-func current(list []Report, now time.Time) []Report {
-	return slices.DeleteFunc(slices.Clone(list), func(k Report) bool { return now.Sub(k.At) > reportLife })
-}
-
-// replaceReports removes the reports on windows that a finished request has repaired after all.
-func (l *Ledger) replaceReports(r *Request) {
-	requested := windows.Span{After: windows.TickOf(r.From), Until: r.Left.Until}
-
-	l.Result.Kept = slices.DeleteFunc(l.Result.Kept, func(old Report) bool {
-		repairedLater := r.afterReports || old.At.Before(r.Created)
-		keptAgain := slices.ContainsFunc(r.Kept, func(k Report) bool { return k.Ends.Overlaps(old.Ends) })
-		return requested.Covers(old.Ends) && repairedLater && !keptAgain
-	})
-}
-
-// NoteOutdated records which windows of a computed piece wait for a reread. It removes each report
-// that asks for a reread and has no such window left.
-func (l *Ledger) NoteOutdated(plan Plan, p Piece, outdated []Entry) {
-	if p.DryRun {
-		return
-	}
-
-	// What the piece has found replaces what was known about its windows.
-	before, rest := l.Outdated.cut(plan, p.Ends.After, p.Devices)
-	_, rest = rest.cut(plan, p.Ends.Last(), p.Devices)
-	l.Outdated = rest.with(plan, slices.Concat(before, outdated)...)
-
-	mended := func(k Report) bool { return k.Reason.Code == reasons.NeedsReread && !l.Outdated.overlaps(k.Ends) }
-	l.Result.Kept = slices.DeleteFunc(l.Result.Kept, mended)
-	for _, r := range l.Requests {
-		if !r.DryRun {
-			r.Kept = slices.DeleteFunc(r.Kept, mended)
+// AddTotals adds the sums of a piece to its request.
+func (r *Request) AddTotals(totals []recompute.Total) {
+	r.Totals = slices.Clone(r.Totals) // a published status may have the old list
+	for _, t := range totals {
+		at := slices.IndexFunc(r.Totals, func(sum pipelineapi.ColumnTotal) bool { return sum.Table == t.Topic && sum.Column == t.Column })
+		if at < 0 && len(r.Totals) >= maxTotals {
+			continue
 		}
+		if at < 0 {
+			at = len(r.Totals)
+			r.Totals = append(r.Totals, pipelineapi.ColumnTotal{Table: t.Topic, Column: t.Column})
+		}
+
+		sum := &r.Totals[at]
+		sum.Before, sum.After = finite(sum.Before+t.Before), finite(sum.After+t.After)
 	}
+}
+
+// finite limits a sum to what JSON can store.
+func finite(n float64) float64 {
+	if math.IsNaN(n) {
+		return 0
+	}
+	return min(max(n, -math.MaxFloat64), math.MaxFloat64)
 }

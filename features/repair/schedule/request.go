@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/features/repair/tables"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -27,57 +28,47 @@ type Request struct {
 	// Left has the ends of the windows that are still to be repaired. Left.After is the request's progress,
 	// also if nothing is left.
 	Left windows.Span
-	// Slack is the time before From in which no window ends.
-	Slack windows.Tick
+	// Planned says that a request for the doubtful windows has got its range.
+	Planned bool
+
+	Chain    []string
+	Accepted int
+	Totals   []pipelineapi.ColumnTotal
 
 	size     size
 	failures int
-	// afterReports says that no window was reported after the request had passed that window.
-	afterReports bool
 }
 
 // start sets the request to the beginning of its range.
 func (r *Request) start(plan Plan) {
-	from := windows.TickOf(r.From)
-	to := windows.Instant(windows.TickOf(r.To))
-	r.Left = windows.Span{After: from, Until: plan.NextEnd(to.After)}
-	if r.reachesPresent() { // it includes all windows that the past can affect
-		r.Left.Until = max(r.Left.Until, plan.Affected(to).Last())
+	r.Left, r.Planned = windows.Span{}, false
+	if !r.Doubtful {
+		r.Left = r.wanted(plan)
 	}
-	r.Slack = slackBefore(plan, from)
 	r.size = size{}
 
 	// The rows that were written before an edit stay counted. All else is found again.
 	r.Unchanged = 0
 	r.Kept = nil
 	r.Findings = nil
-	r.afterReports = true
+	r.Totals = nil
 	if r.DryRun {
 		r.Result = Result{}
 	}
 }
 
-// slackBefore returns the time since the last end by t. It searches, because a plan only knows the next end.
-func slackBefore(plan Plan, t windows.Tick) (slack windows.Tick) {
-	for step := min(plan.Reach(), t); step > 0; step /= 2 {
-		for slack+step <= t && plan.NextEnd(t-slack-step) > t {
-			slack += step
-		}
+// wanted returns the ends of the windows in the request's range.
+func (r *Request) wanted(plan Plan) windows.Span {
+	to := windows.Instant(windows.TickOf(r.To))
+	ends := windows.Span{After: windows.TickOf(r.From), Until: plan.NextEnd(to.After)}
+	if r.reachesPresent() { // it includes all windows that the past can affect
+		ends.Until = max(ends.Until, plan.Affected(to).Last())
 	}
-	return slack
+	return ends
 }
 
 // reachesPresent reports whether the user has given the range no end.
 func (r *Request) reachesPresent() bool { return !r.To.Before(r.Created) }
-
-// Covered returns the ends whose rows the table has after a finished request, apart from the kept rows.
-func (r *Request) Covered() windows.Span {
-	ends := windows.Span{After: windows.TickOf(r.From) - r.Slack, Until: r.Left.After}
-	if r.reachesPresent() { // the running pipeline writes the later windows
-		ends.Until = windows.MaxTick
-	}
-	return ends
-}
 
 // due reports whether the next window of the request has closed.
 func (r *Request) due(plan Plan, closed windows.Tick) bool {
@@ -87,10 +78,25 @@ func (r *Request) due(plan Plan, closed windows.Tick) bool {
 // nextEnd returns the end of the first window that the request has not passed.
 func (r *Request) nextEnd(plan Plan) windows.Tick { return plan.NextEnd(r.Left.After) }
 
-// nextPiece requires that the request is due.
-func (r *Request) nextPiece(plan Plan, closed windows.Tick) Piece {
-	ends := r.size.endsAfter(plan, r.Left.After).Common(r.Left).Common(windows.UpTo(closed))
-	return Piece{Ends: ends, Request: r, DryRun: r.DryRun, PresentTwins: r.PresentTwins, More: !ends.Covers(r.Left)}
+// nextPiece returns the next piece of a request, and reports whether that piece is due.
+func (l *Ledger) nextPiece(plan Plan, r *Request, closed windows.Tick) (Piece, bool) {
+	var doubtful Set
+	if r.Doubtful {
+		doubtful = l.advance(r)
+	}
+	if !r.due(plan, closed) {
+		return Piece{}, false
+	}
+
+	p := Piece{Ends: r.size.endsAfter(plan, r.Left.After).Common(r.Left).Common(windows.UpTo(closed)), Repair: tables.Range}
+	if r.Doubtful {
+		p = r.remedyPiece(plan, doubtful, closed)
+		p.Repair = tables.Remedy
+	}
+
+	p.Request, p.More = r, p.Ends.Last() < r.Left.Last()
+	p.DryRun, p.PresentTwins, p.Force = r.DryRun, r.PresentTwins, r.Force
+	return p, true
 }
 
 func (r *Request) fail(cause string) {
@@ -120,7 +126,7 @@ func (l *Ledger) Request(plan Plan, repair pipelineapi.Repair) error {
 	}
 
 	if len(l.Requests) >= maxRequests {
-		// Dry runs go first, because the status and the readers of a chain rely on the other requests.
+		// Dry runs go first, because the status reports on the other requests.
 		oldest := slices.IndexFunc(l.Requests, func(r *Request) bool { return r.DryRun && r.State != pipelineapi.RepairRunning })
 		if oldest < 0 {
 			oldest = slices.IndexFunc(l.Requests, func(r *Request) bool { return r.State != pipelineapi.RepairRunning })
@@ -149,12 +155,22 @@ func (l *Ledger) Cancel(id string) {
 // Conclude ends the requests that have no closed window left, and reports whether there were any. A request
 // waits for the windows that end by due, which should have closed. Later windows become part of Rest.
 func (l *Ledger) Conclude(plan Plan, due windows.Tick) (changed bool) {
+	if l.Rest != nil && l.Rest.Doubtful {
+		l.advance(l.Rest)
+	}
 	if l.Rest != nil && l.Rest.Left.IsEmpty() {
 		l.Rest = nil
 		changed = true
 	}
 
 	for _, r := range l.Running() {
+		if r.isUnplanned() {
+			continue
+		}
+		if r.Doubtful {
+			l.advance(r)
+		}
+
 		if !r.Left.IsEmpty() {
 			next := r.nextEnd(plan)
 			if awaited := next <= min(due, windows.TickOf(r.Created)); awaited {
@@ -167,7 +183,6 @@ func (l *Ledger) Conclude(plan Plan, due windows.Tick) (changed bool) {
 		changed = true
 		if !r.DryRun {
 			l.postpone(r)
-			l.replaceReports(r)
 		}
 	}
 	return changed
@@ -180,9 +195,11 @@ func (l *Ledger) postpone(r *Request) {
 	}
 
 	// After an edit, Rest starts again from its From, To and Created, so those must describe all of it.
-	rest := &Request{RepairRequest: r.RepairRequest, Created: r.Created, Left: r.Left}
+	rest := &Request{RepairRequest: r.RepairRequest, Created: r.Created, Left: r.Left, Planned: r.Planned}
 	if old := l.Rest; old != nil {
 		rest.Left = rest.Left.Join(old.Left)
+		rest.Doubtful = rest.Doubtful && old.Doubtful
+		rest.Force = rest.Force && old.Force
 		if old.Left.Last() > r.Left.Last() {
 			rest.To = old.To
 			rest.Created = old.Created

@@ -7,13 +7,12 @@ import (
 
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/reasons"
 )
 
 // Status describes the ledger. Later changes of the ledger do not affect the result.
 func (l *Ledger) Status(closed windows.Tick, problem string, now time.Time) *pipelineapi.RepairStatus {
 	result := l.Result
-	result.Kept = current(result.Kept, now)
+	result.Kept = l.keptWindows()
 	s := &pipelineapi.RepairStatus{
 		Problem:      problem,
 		Repairs:      l.Repairs,
@@ -40,11 +39,24 @@ func (l *Ledger) Status(closed windows.Tick, problem string, now time.Time) *pip
 	return s
 }
 
+// keptWindows returns the doubtful windows that repairs have kept, with one report for each obstacle.
+func (l *Ledger) keptWindows() (kept []Report) {
+	for _, t := range l.Tables {
+		for _, e := range t.Entries {
+			if e.IsOpen() && e.Obstacle.Code != "" {
+				kept = withReport(kept, Report{Reason: e.Obstacle, Ends: e.Ends, At: e.Since.Time().UTC()})
+			}
+		}
+	}
+	return kept
+}
+
 func (r *Request) shown(problem string, now time.Time) pipelineapi.Repair {
 	shown := pipelineapi.Repair{
 		ID: r.ID, RepairRequest: r.RepairRequest, Created: r.Created,
 		State: r.State, Cause: r.Cause, Percent: r.percent(),
 		RepairResult: r.shownWith(r.Findings.warnings(now)), OpenFrom: r.OpenFrom,
+		Chain: r.Chain, Accepted: r.Accepted, Totals: r.Totals,
 	}
 	if r.State == pipelineapi.RepairRunning {
 		shown.Cause = problem
@@ -60,11 +72,14 @@ func (r *Request) percent() int {
 	from := windows.TickOf(r.From)
 	passed := r.Left.After - from
 	whole := max(windows.TickOf(r.To)-from, 1)
-	return int(min(99, 100*float64(passed)/float64(whole)))
+	return int(min(99, max(100*float64(passed)/float64(whole), 0)))
 }
 
 func (r *Result) shownWith(warnings []string) pipelineapi.RepairResult {
-	shown := pipelineapi.RepairResult{Added: r.Added, Changed: r.Changed, Withdrawn: r.Withdrawn, Unchanged: r.Unchanged, Warnings: warnings}
+	shown := pipelineapi.RepairResult{
+		Added: r.Added, Changed: r.Changed, Withdrawn: r.Withdrawn, Unchanged: r.Unchanged,
+		Incomplete: r.Incomplete, Emptied: r.Emptied, Warnings: warnings,
+	}
 	for _, k := range r.Kept {
 		shown.Kept = append(shown.Kept, k.shown())
 	}
@@ -72,12 +87,15 @@ func (r *Result) shownWith(warnings []string) pipelineapi.RepairResult {
 }
 
 func (k *Report) shown() pipelineapi.KeptRows {
-	return pipelineapi.KeptRows{Reason: shortened(k.Reason.Text()), From: k.Ends.First().Time(), To: k.Ends.Last().Time(), Rows: k.Rows, At: k.At}
+	return pipelineapi.KeptRows{
+		Reason: shortened(k.Reason.Text()), Code: string(k.Reason.Code),
+		From: k.Ends.First().Time(), To: k.Ends.Last().Time(), Rows: k.Rows, At: k.At,
+	}
 }
 
-// Remarks returns the warnings that follow from a status. They include the outcome of the newest request,
-// because nobody may have waited for that request. The second result has the reports among the warnings.
-func Remarks(s *pipelineapi.RepairStatus, now time.Time) (remarks []string, kept []Report) {
+// Remarks returns the warnings that follow from a status. They include a failure of the newest request,
+// because nobody may have waited for that request.
+func Remarks(s *pipelineapi.RepairStatus, now time.Time) (remarks []string) {
 	if s.Problem != "" {
 		remarks = append(remarks, "repairs are delayed: "+s.Problem)
 	}
@@ -90,35 +108,13 @@ func Remarks(s *pipelineapi.RepairStatus, now time.Time) (remarks []string, kept
 		remarks = append(remarks, "the last requested repair has failed: "+newest.Cause)
 	}
 
-	for _, k := range s.Kept {
-		kept = append(kept, verbatim(k))
-	}
-	for _, k := range newest.Kept {
-		kept = withReport(kept, verbatim(k))
-	}
-	for _, k := range kept {
-		remarks = append(remarks, k.shown().Text())
-	}
-
-	return append(remarks, s.Warnings...), kept
-}
-
-// verbatim returns a report that shows the text of a status as it is. A status comes from the leader without
-// codes, and the leader may run a release with other wording, so the text is not decoded.
-func verbatim(k pipelineapi.KeptRows) Report {
-	// withReport makes this reason itself when the list is full, and must find it there.
-	if further := (reasons.Reason{Code: reasons.Further}); k.Reason == further.Text() {
-		return reportOf(k, further)
-	}
-
-	// The message of this code is only its subject.
-	return reportOf(k, reasons.Reason{Code: reasons.Unrepairable, Subject: k.Reason})
+	return append(remarks, s.Warnings...)
 }
 
 // newestRequest returns the newest recent request that is no dry run, or the zero value.
 func newestRequest(s *pipelineapi.RepairStatus, now time.Time) pipelineapi.Repair {
 	for _, r := range slices.Backward(s.Requests) {
-		if !r.DryRun && now.Sub(r.Created) <= reportLife {
+		if !r.DryRun && now.Sub(r.Created) <= findingLife {
 			return r
 		}
 	}

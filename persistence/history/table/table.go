@@ -9,6 +9,7 @@ import (
 
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/doubts"
 	"github.com/gemello/gemello/windows/rowid"
 	"github.com/gemello/gemello/windows/rowid/newest"
 )
@@ -24,6 +25,8 @@ type Options struct {
 	MaxMemory int64
 	// Pace is called after each batch that Open or Each reads. An error ends the call. It may be nil.
 	Pace func(context.Context) error
+	// Values narrows the warning about doubtful windows: see [doubts.Selection]. It may be nil.
+	Values func(column string) ([]string, bool)
 }
 
 // Table is a snapshot without the rows that are replaced or withdrawn.
@@ -32,6 +35,8 @@ type Options struct {
 // bounds of a part are those of the times by which its rows are selected.
 type Table struct {
 	*history.Snapshot
+	// Reported has the doubtful windows about which the table warns.
+	Reported doubts.Set
 
 	o         Options
 	arrival   windows.Span // selects the rows without a label
@@ -53,7 +58,14 @@ func Open(ctx context.Context, r history.Reader, topic string, f history.Filter,
 		t.Close()
 		return nil, err
 	}
-	t.Warnings = append(slices.Clip(t.Warnings), t.index.Warnings(topic)...)
+
+	// A missing row has no arrival, so a range by arrival also stands for the windows that end in it.
+	wanted := o.Windows
+	if t.byArrival {
+		wanted = t.o.Windows.Join(t.arrival)
+	}
+	t.Reported = t.Doubts.Reported(doubts.Selection{Ends: wanted, Values: o.Values})
+	t.Warnings = t.Doubts.AddWarning(slices.Concat(t.Warnings, t.index.Warnings(topic)), t.Reported)
 	return t, nil
 }
 
@@ -126,7 +138,7 @@ func (t *Table) resolve(ctx context.Context) (err error) {
 		}
 		return nil
 	}
-	t.index, err = newest.Resolve(scan, summarize(compared, nil), newest.Options{MaxMemory: t.o.MaxMemory, Withdrawn: t.o.Withdrawn})
+	t.index, err = newest.Resolve(scan, summarize(compared, nil), newest.Options{MaxMemory: t.o.MaxMemory, Withdrawn: t.o.Withdrawn, Explains: t.Doubts.Explains})
 	t.Parts = nil
 	for _, p := range parts {
 		t.Parts = append(t.Parts, p)

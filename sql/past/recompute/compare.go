@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/sql/logrecord"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/doubts"
 	"github.com/gemello/gemello/windows/rowid"
 )
 
@@ -41,6 +42,14 @@ func (p *pair) exists() bool {
 	return p.written != nil && !p.written.label.Withdrawn && !p.topic.isEarlier(&p.written.label)
 }
 
+// shown returns the row of the current query that the table shows, or nil.
+func (p *pair) shown() *row {
+	if !p.exists() {
+		return nil
+	}
+	return p.written
+}
+
 // hasComplete reports whether the newest written version is complete, even if that version is withdrawn.
 func (p *pair) hasComplete() bool { return p.written != nil && !p.written.label.Incomplete }
 
@@ -60,8 +69,8 @@ func (p *pair) agrees() bool {
 // isKeptBy reports whether an obstacle forbids repairing the row.
 func (p *pair) isKeptBy(o *obstacle) bool {
 	switch o.kind {
-	case missingInput:
-		return true
+	case missingInput: // the row that is missing may be the one whose input is gone
+		return p.hasComplete() || p.computed == nil
 	case earlierRow: // a new row would double the earlier row
 		return !p.exists()
 	case incompleteSource: // a complete row beats an incomplete row
@@ -98,47 +107,68 @@ func (r *repair) compareAll() error {
 
 // compare emits the change that the rows of one identity need, unless an obstacle forbids the change.
 func (r *repair) compare(p *pair) error {
-	if !p.exists() {
-		if p.computed == nil {
-			return nil
-		}
-		// The row may exist under another identity.
-		if err := r.survey(p.topic); err != nil {
+	if !p.exists() && p.computed == nil {
+		return nil
+	}
+
+	t := p.topic
+	label := &cmp.Or(p.computed, p.written).label
+	out := t.outputs[label.Branch]
+	id := r.deviceOf(out, label)
+	end := windows.Instant(label.End)
+	if r.skips(t, id, end) {
+		return nil
+	}
+
+	if !p.exists() { // the row may exist under another identity
+		if err := r.survey(t); err != nil {
 			return err
 		}
 	}
 
-	label := &cmp.Or(p.computed, p.written).label
-	out := p.topic.outputs[label.Branch]
-	id := r.deviceOf(out, label)
-	end := windows.Instant(label.End)
-
-	incomplete := !p.hasComplete() && out.obstacles.find(id, end, (*obstacle).makesIncomplete) != nil
+	var lack *obstacle
+	if !p.hasComplete() {
+		lack = out.obstacles.find(id, end, (*obstacle).makesIncomplete)
+	}
 	if p.computed != nil {
-		p.computed.label.Incomplete = incomplete
+		p.computed.label.Incomplete = lack != nil
 	}
 
-	if found := out.obstacles.find(id, end, p.isKeptBy); found != nil {
-		r.keep(found, end, 1)
+	if found := cmp.Or(out.obstacles.find(id, end, p.isKeptBy), r.lossOfValues(p, id)); found != nil {
+		r.keep(t, found, id, label.End)
+		r.addToTotals(t, p.shown(), p.shown())
 		return nil
 	}
-	return r.correct(p, incomplete)
+
+	r.addToTotals(t, p.shown(), p.computed)
+	if lack != nil && p.computed != nil {
+		t.marked.Add(id, end, doubts.Doubt{Obstacle: lack.reason})
+	}
+	if p.agrees() {
+		r.outcome.Unchanged++
+		return nil
+	}
+
+	t.written.Add(id, end, doubts.Doubt{})
+	return r.correct(p, lack != nil)
+}
+
+// skips reports whether the piece must leave alone any of some windows.
+func (r *repair) skips(t *topic, device string, ends windows.Span) bool {
+	return r.piece.Skips != nil && r.piece.Skips(t.name, device, ends)
 }
 
 // correct emits the change that makes the table show the computed row, or no row if none was computed.
 func (r *repair) correct(p *pair, incomplete bool) error {
 	written := p.written
 	switch {
-	case p.agrees():
-		r.outcome.Unchanged++
-		return nil
-
 	case p.computed == nil:
 		// A withdrawn row of the source is not read, so it causes no obstacle even if it is incomplete.
 		wasIncomplete := written.label.Repaired && written.label.Incomplete
 		return r.withdraw(p.topic, written, incomplete || wasIncomplete)
 
 	case p.exists():
+		r.outcome.Emptied += int64(len(emptiedColumns(written.body, p.computed.body)))
 		return r.write(Changed, p.topic, p.computed, written)
 	}
 
@@ -187,6 +217,10 @@ func (r *repair) write(effect Effect, t *topic, w, replaced *row) error {
 		r.outcome.Withdrawn++
 		label.Withdrawn = true
 		kind = "delete"
+	}
+
+	if label.Incomplete && !label.Withdrawn {
+		r.outcome.Incomplete++
 	}
 
 	headers := []logrecord.Header{

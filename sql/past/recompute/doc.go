@@ -6,7 +6,9 @@
 //
 // Guarantees:
 //
-//   - A row is neither added, changed nor withdrawn if part of its input is gone. It is reported as [Kept].
+//   - If part of a row's input is gone, a complete row stays, and is reported as [Kept]. A missing or incomplete
+//     row gets the best values that are left, and is marked as incomplete.
+//   - The [Findings] name every window of the piece that was not computed from all of its input.
 //   - Once the changes are written, the same piece gives no changes. After only some of them, it gives the rest.
 //   - A run stays within its limits of memory and disk, or fails with [ErrTooLarge].
 //

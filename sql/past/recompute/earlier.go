@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/persistence/history/table"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/doubts"
 	"github.com/gemello/gemello/windows/reasons"
 	"github.com/gemello/gemello/windows/rowid"
 	"github.com/gemello/gemello/windows/rowid/newest"
@@ -283,10 +284,17 @@ func (r *repair) obstacleTo(t *topic, earlier *row) *obstacle {
 		if out.deviceKey >= 0 {
 			device = r.deviceOfEarlier(t, &earlier.label)
 		}
+		if r.skips(t, device, ends) { // the successors would cover only a part of the row
+			return &obstacle{cause: causeOf(missingInput, reasons.OtherShape)}
+		}
 		if o := out.obstacles.find(device, ends, forbids); o != nil {
 			return o
 		}
 		indirect = cmp.Or(indirect, out.obstacles.find(device, ends, func(o *obstacle) bool { return o.kind == earlierRow }))
+	}
+
+	if indirect == nil && r.piece.Careful {
+		return &obstacle{cause: causeOf(missingInput, reasons.WithdrawsRow)}
 	}
 	return indirect
 }
@@ -306,23 +314,38 @@ func (r *repair) withdrawEarlier() error {
 				return nil
 			}
 
-			earlier := writtenRow(record, label)
-			switch found := r.obstacleTo(t, &earlier); {
-			case !t.succeeds(label, r.owned):
-				leftToNextPiece := r.piece.More && label.End >= r.owned.First()
-				if !leftToNextPiece {
-					r.keep(&obstacle{cause: causeOf(earlierRow, reasons.OverlapAtEdge)}, windows.Instant(label.End), 1)
-				}
-			case found != nil:
-				r.keep(found, windows.Instant(label.End), 1)
-			default:
-				return r.withdraw(t, &earlier, false)
-			}
-			return nil
+			return r.withdrawOrKeep(t, new(writtenRow(record, label)))
 		})
 		if err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// withdrawOrKeep decides about one earlier row.
+func (r *repair) withdrawOrKeep(t *topic, earlier *row) error {
+	label := &earlier.label
+	device := ""
+	if r.Plan.PerDevice {
+		device = r.deviceOfEarlier(t, label)
+	}
+
+	found := r.obstacleTo(t, earlier)
+	if !t.succeeds(label, r.owned) {
+		if leftToNextPiece := r.piece.More && label.End >= r.owned.First(); leftToNextPiece {
+			return nil
+		}
+		found = &obstacle{cause: causeOf(earlierRow, reasons.OverlapAtEdge)}
+	}
+
+	if found != nil {
+		r.keep(t, found, device, label.End)
+		r.addToTotals(t, earlier, earlier)
+		return nil
+	}
+
+	r.addToTotals(t, earlier, nil)
+	t.written.Add(device, windows.Instant(label.End), doubts.Doubt{})
+	return r.withdraw(t, earlier, false)
 }

@@ -5,11 +5,17 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/reasons"
+	"github.com/gemello/gemello/windows/doubts"
 )
 
-// keep reports rows that an obstacle has kept from being repaired.
-func (r *repair) keep(o *obstacle, ends windows.Span, rows int64) {
+// keep notes a row that an obstacle has kept from being repaired.
+func (r *repair) keep(t *topic, o *obstacle, device string, end windows.Tick) {
+	t.kept.Add(device, windows.Instant(end), doubts.Doubt{Obstacle: o.reason})
+	r.report(o, windows.Instant(end), 1)
+}
+
+// report adds some rows to [Outcome.Kept].
+func (r *repair) report(o *obstacle, ends windows.Span, rows int64) {
 	at := slices.IndexFunc(r.outcome.Kept, func(k Kept) bool { return k.Reason == o.reason })
 	if at < 0 {
 		r.outcome.Kept = append(r.outcome.Kept, Kept{Reason: o.reason, Rows: rows, Ends: ends, Device: o.device})
@@ -28,21 +34,48 @@ func (r *repair) keep(o *obstacle, ends windows.Span, rows int64) {
 func (r *repair) reportUnmet() {
 	if wroteRows := r.outcome.Added+r.outcome.Changed+r.outcome.Withdrawn > 0; wroteRows {
 		for _, o := range r.gapsAfter {
-			r.keep(&o, o.ends, 0)
+			r.report(&o, o.ends, 0)
 		}
 	}
 
 	for _, out := range r.outputs {
 		for _, o := range out.obstacles.all {
 			if o.kind == missingInput {
-				r.keep(&o, o.ends, 0)
-			}
-		}
-
-		for _, o := range slices.Concat(slices.Collect(maps.Values(out.obstacles.byDevice))...) {
-			if o.reason.Code == reasons.NeedsReread {
-				r.outcome.Outdated = append(r.outcome.Outdated, Kept{Device: o.device, Ends: o.ends})
+				r.report(&o, o.ends, 0)
 			}
 		}
 	}
+}
+
+// findings returns what the finished piece has learned about a topic.
+func (r *repair) findings(t *topic) Findings {
+	lacking := doubts.Builder{Grid: t}
+	after := windows.Unset
+	for _, out := range t.outputs {
+		after = max(after, out.endBefore(r.owned.First()))
+
+		for _, o := range out.obstaclesByRow() {
+			if o.kind == missingInput {
+				lacking.Add(o.device, o.ends, doubts.Doubt{Obstacle: o.reason})
+			}
+		}
+	}
+
+	return Findings{
+		Computed: windows.Span{After: after, Until: r.owned.Last()},
+		Kept:     t.kept.Set(), Lacking: lacking.Set(), Marked: t.marked.Set(), Written: t.written.Set(),
+	}
+}
+
+// obstaclesByRow returns the obstacles of an output, each with the device of the rows that it affects.
+func (out *output) obstaclesByRow() (list []obstacle) {
+	for _, device := range slices.Sorted(maps.Keys(out.obstacles.byDevice)) {
+		for _, o := range out.obstacles.byDevice[device] {
+			if out.deviceKey < 0 { // the loss of one device affects every row
+				o.device = ""
+			}
+			list = append(list, o)
+		}
+	}
+	return list
 }

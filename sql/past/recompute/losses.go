@@ -30,6 +30,19 @@ func (r *repair) noteDoubt(d past.Doubt) {
 	}
 }
 
+// noteMissing makes obstacles of the rows that the sources of an output are known to lack.
+func (r *repair) noteMissing(out *output) {
+	for _, leaf := range out.leaves {
+		why := cause{kind: missingInput, reason: reasons.Reason{Code: reasons.NeedsRefill, Subject: leaf.Source}}
+
+		for _, e := range r.o.Missing[leaf.Source] {
+			if e.Device == "" || r.wants(e.Device) {
+				out.add(obstacle{cause: why, ends: out.query.Affected(e.Ends), device: e.Device}, r.ends)
+			}
+		}
+	}
+}
+
 // noteLoss makes obstacles of records that a source has lost.
 func (r *repair) noteLoss(source string, loss history.Loss) {
 	if loss.Device != "" && !r.wants(loss.Device) {
@@ -57,13 +70,12 @@ func (r *repair) noteLoss(source string, loss history.Loss) {
 func (r *repair) noteLossOfLeaf(out *output, leaf *sql.Query, loss history.Loss) {
 	d := &r.definition
 
-	// The writer of the topic may have put the rows back.
-	if _, refillable := r.o.Refills[leaf.Source]; refillable && loss.Reason == reasons.LostWithTopic {
-		r.noteHole(out, Hole{Topic: leaf.Source, Rows: windows.UpTo(tickOf(loss.Arrived.ToMillis()) + d.Early), Since: loss.Arrived.ToMillis()})
+	// The writer of the topic knows which rows it has not put back.
+	if _, known := r.o.Missing[leaf.Source]; known && loss.Reason == reasons.LostWithTopic {
 		return
 	}
 
-	reason := reasons.Reason{Code: loss.Reason, Subject: loss.Subject}
+	reason := reasons.Reason{Code: loss.Reason}
 	obstacleOf := func(kind obstacleKind, late, early windows.Tick) obstacle {
 		events := loss.EventTimes(leaf.TimedByMeasurement(), late.Millis(), early.Millis())
 		ends := out.query.Affected(windows.SpanFrom(tickOf(events.FromMillis()), tickOf(events.ToMillis())))
@@ -88,7 +100,11 @@ func (r *repair) noteLossOfLeaf(out *output, leaf *sql.Query, loss history.Loss)
 	repairable := out.query.Affected(windows.Instant(tickOf(loss.Arrived.FromMillis())).Widen(d.Repair, 0))
 	if tookRows && repairable.Overlaps(r.ends) {
 		r.gapsAfter = append(r.gapsAfter, punctual)
-		out.add(obstacle{cause: cause{kind: lostRows, reason: reason}, ends: repairable}, r.ends)
+		out.add(obstacle{cause: cause{kind: lostRows, reason: punctual.reason}, ends: repairable}, r.ends)
+	}
+
+	if r.piece.Force {
+		return
 	}
 
 	// Any earlier row may have counted a late reading. The reader of a chain even does so live, because it waits

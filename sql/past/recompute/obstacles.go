@@ -32,7 +32,7 @@ func causeOf(kind obstacleKind, code reasons.Code) cause {
 type obstacleKind uint8
 
 const (
-	// missingInput forbids any change.
+	// missingInput forbids changing a complete row, and withdrawing any row. Other rows are written as incomplete.
 	missingInput obstacleKind = iota
 	// laterLoss stands for lost records that arrived after the windows had closed. Any of them can have been a
 	// late reading. That forbids a change only if the written row can have counted the reading, because otherwise
@@ -48,7 +48,9 @@ const (
 	incompleteSource
 )
 
-func (o *obstacle) makesIncomplete() bool { return o.kind == lostRows || o.kind == incompleteSource }
+func (o *obstacle) makesIncomplete() bool {
+	return o.kind == missingInput || o.kind == lostRows || o.kind == incompleteSource
+}
 
 // mayBeCountedIn reports whether a row, which may be nil, can have counted the records of a later loss.
 func (o *obstacle) mayBeCountedIn(written *row) bool {

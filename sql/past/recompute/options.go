@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/sql/logrecord"
 	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/doubts"
 	"github.com/gemello/gemello/windows/reasons"
 	"github.com/gemello/gemello/windows/remark"
 )
@@ -27,6 +28,14 @@ type Piece struct {
 	Closed windows.Tick
 	// More says that the request goes on after Ends.
 	More bool
+
+	// Skips reports whether the piece must leave alone any of some windows of a result topic. The device is "" for
+	// a row of several devices. Skips may be nil.
+	Skips func(topic, device string, ends windows.Span) bool
+	// Careful keeps a row that would be withdrawn, or lose a value.
+	Careful bool
+	// Force also replaces a row that may have counted late readings which were lost afterwards.
+	Force bool
 }
 
 // Options configure one run.
@@ -38,10 +47,9 @@ type Options struct {
 	// Followed and Index save reading, and may be nil: see [past.Replay]. The pieces of one request share an index.
 	Followed []string
 	Index    *past.TimeIndex
-	// Refills has the finished requests of the writers of followed topics, by topic. It may be nil.
-	Refills map[string][]Refill
-	// Holes has the rows that were never written to a source, so that its history knows of no loss.
-	Holes []Hole
+	// Missing has the event times of the rows that the writers of some sources know to be missing, by topic. Such
+	// a set takes the place of what the source has lost with an earlier topic, because a writer can put rows back.
+	Missing map[string]doubts.Set
 	// Now gives the new rows their version.
 	Now time.Time
 	// Stamp is that of the pipeline's current run. The new rows get a greater version even if Now is behind.
@@ -77,14 +85,36 @@ type Change struct {
 type Outcome struct {
 	Added, Changed, Withdrawn, Unchanged int64
 	// Kept has one entry for each reason why rows were not repaired.
-	Kept     []Kept
-	Outdated []Kept // the windows of each device that wait for a reread
+	Kept []Kept
+	// Incomplete counts the added and changed rows that are marked, and Emptied the values that have become NULL.
+	Incomplete, Emptied int64
+	// Tables has the findings about each result topic.
+	Tables map[string]Findings
+	// Totals has the numeric columns of the compared rows, if the piece was requested.
+	Totals []Total
 	// LastEnd is the last of [Piece.Ends], or later if the piece has grown. A request continues after it.
 	LastEnd windows.Tick
 	// Records is how many records of the sources were read.
 	Records int64
 	// Remarks counts the records and values that were not used as they were sent.
 	Remarks remark.Tally
+}
+
+// Findings says what a piece has learned about the windows of one result topic. The entries have only an obstacle.
+type Findings struct {
+	// Computed has the ends that the piece has covered, from the end before its first window.
+	Computed windows.Span
+	// Kept has the rows that stay although they may be wrong, and Lacking the windows whose input is partly gone,
+	// whether or not they have rows.
+	Kept, Lacking doubts.Set
+	// Marked has the rows that are incomplete after the piece, and Written those that the piece has written.
+	Marked, Written doubts.Set
+}
+
+// Total is the sum of a column over the compared rows, as they were and as they are after the piece.
+type Total struct {
+	Topic, Column string
+	Before, After float64
 }
 
 // Kept describes rows that stay as they are, or stay absent, although they may be wrong.

@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/doubts"
 	"github.com/gemello/gemello/windows/rowid"
 )
 
@@ -58,6 +59,17 @@ type topic struct {
 	number   int
 	outputs  []*output // by rowid.Label.Branch
 	surveyed bool      // its outputs have the obstacles that earlier rows cause
+
+	kept, marked, written doubts.Builder // see [Findings]
+}
+
+// NextEnd implements [doubts.Grid].
+func (t *topic) NextEnd(after windows.Tick) windows.Tick {
+	next := windows.Never
+	for _, out := range t.outputs {
+		next = min(next, out.grid.EndFrom(after+1))
+	}
+	return next
 }
 
 // output is one query that writes rows.
@@ -99,6 +111,10 @@ func (p *Pipeline) Run(ctx context.Context, piece Piece, o Options, emit func(Ch
 
 	r.reportUnmet()
 	r.outcome.LastEnd = r.owned.Last()
+	r.outcome.Tables = map[string]Findings{}
+	for _, t := range r.topics {
+		r.outcome.Tables[t.name] = r.findings(t)
+	}
 	return r.outcome, nil
 }
 
@@ -116,7 +132,9 @@ func (r *repair) addOutput(q *sql.Query) {
 	at := slices.IndexFunc(r.topics, func(t *topic) bool { return t.name == q.Into })
 	if at < 0 {
 		at = len(r.topics)
-		r.topics = append(r.topics, &topic{name: q.Into, number: at})
+		t := &topic{name: q.Into, number: at}
+		t.kept.Grid, t.marked.Grid, t.written.Grid = t, t, t
+		r.topics = append(r.topics, t)
 	}
 
 	labeler := sql.NewLabeler(r.definition.Name, r.past.Queries, slices.Index(r.past.Queries, q))
@@ -134,11 +152,7 @@ func (r *repair) maxDevices() int { return int(r.o.Past.MaxMemory >> 12) }
 // compute is step 2.
 func (r *repair) compute() error {
 	for _, out := range r.outputs {
-		for _, hole := range r.o.Holes {
-			if slices.ContainsFunc(out.leaves, func(leaf *sql.Query) bool { return leaf.Source == hole.Topic }) {
-				r.noteHole(out, hole)
-			}
-		}
+		r.noteMissing(out)
 	}
 
 	stats, err := r.past.Replay(r.ctx, r.o.Past, past.Replay{

@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/doubts"
 	"github.com/gemello/gemello/windows/rowid"
 )
 
@@ -27,6 +28,8 @@ type Options struct {
 	MaxMemory int64
 	// Withdrawn keeps a withdrawn row if it is the newest version.
 	Withdrawn bool
+	// Explains reports whether an incomplete row needs no warning of its own. It may be nil.
+	Explains func(*rowid.Label) bool
 }
 
 // Index knows the records that are not part of the table. The zero value hides nothing. Several goroutines
@@ -55,7 +58,6 @@ func (x *Index) Hides(p Place) bool { return x.hidden.has(p) }
 
 // The codes of warnings.
 const (
-	IncompleteRows    = "incompleteRows"
 	RowVersions       = "rowVersions"
 	PresumedRevisions = "presumedRevisions"
 )
@@ -71,7 +73,7 @@ func (x *Index) Warnings(topic string) (all []warning.Coded) {
 			all = append(all, warning.Coded{Code: code, Message: fmt.Sprintf(text, rows, topic)})
 		}
 	}
-	add(x.Incomplete, IncompleteRows, "the range includes %s of %s that the pipeline has marked as incomplete, because some input was missing; gemello pipeline repair can compute windows again")
+	add(x.Incomplete, doubts.IncompleteRows, "the range includes %s of %s that the pipeline has marked as incomplete, because some input was missing; gemello pipeline repair computes them again, or keeps them with --accept")
 	add(x.Doubtful, RowVersions, "a window may count more than once: the hub cannot tell which earlier versions %s of %s should replace, because rows of earlier releases and fanned-out rows have no identity")
 	add(x.Moved, RowVersions, "the range lacks %s of %s whose corrected version is outside the range, because rows of earlier releases go by their arrival time; choose a longer range")
 	add(x.Presumed, PresumedRevisions, "the result leaves out %s of %s, because a later record with the same key and datetimes has the headers kind: update and rev; "+
@@ -84,6 +86,9 @@ func (x *Index) Warnings(topic string) (all []warning.Coded) {
 // resolver is one call of [Resolve].
 type resolver struct {
 	Index
+	o Options
+	// explained are the incomplete rows that do not count in Index.Incomplete.
+	explained placeSet
 	// successors are the records for which an earlier version was found.
 	successors    placeSet
 	hasUnlabeled  bool
@@ -94,10 +99,13 @@ type resolver struct {
 
 // Resolve reads some records, usually once, and finds those that are replaced or withdrawn.
 func Resolve(scan Scan, all Summary, o Options) (*Index, error) {
-	r := &resolver{Index: Index{hidden: placeSet{}}, successors: placeSet{}, hasUnlabeled: all.Unlabeled > 0, lastUnlabeled: math.MinInt64, minWriter: math.MaxUint32}
+	r := &resolver{
+		Index: Index{hidden: placeSet{}}, o: o, explained: placeSet{}, successors: placeSet{},
+		hasUnlabeled: all.Unlabeled > 0, lastUnlabeled: math.MinInt64, minWriter: math.MaxUint32,
+	}
 	memory := cmp.Or(o.MaxMemory, 32<<20)
 	byLabel := grouper{scan: scan, memory: memory, identify: identifyLabeled, settle: r.keepNewest}
-	err := byLabel.run(all.Labeled, func(record *Record) { r.count(record, o.Withdrawn) })
+	err := byLabel.run(all.Labeled, r.count)
 	if err == nil && r.hasUnlabeled && (all.Revisions > 0 || all.Labeled > 0) {
 		byBody := grouper{scan: scan, memory: memory, bodies: true, identify: r.identifyByBody, settle: r.followRevisions}
 		err = byBody.run(all.Records(), func(*Record) {})
@@ -111,7 +119,7 @@ func Resolve(scan Scan, all Summary, o Options) (*Index, error) {
 }
 
 // count notes what a record means by itself. The counts fall again when its other versions are found.
-func (r *resolver) count(record *Record, keepWithdrawn bool) {
+func (r *resolver) count(record *Record) {
 	if !record.Labeled {
 		r.lastUnlabeled = max(r.lastUnlabeled, record.Time)
 	}
@@ -122,13 +130,21 @@ func (r *resolver) count(record *Record, keepWithdrawn bool) {
 		r.minWriter, r.maxWriter = min(r.minWriter, record.Label.Writer), max(r.maxWriter, record.Label.Writer)
 	}
 	if record.Incomplete {
-		r.Incomplete++
+		r.countIncomplete(record)
 	}
 	if record.Revision > 0 && (r.hasUnlabeled || record.Label.Loose) {
 		r.Doubtful++
 	}
-	if record.Labeled && record.Label.Withdrawn && !keepWithdrawn {
+	if record.Labeled && record.Label.Withdrawn && !r.o.Withdrawn {
 		r.hide(new(entryOf(record)))
+	}
+}
+
+func (r *resolver) countIncomplete(record *Record) {
+	if record.Labeled && r.o.Explains != nil && r.o.Explains(&record.Label) {
+		r.explained.add(record.Place)
+	} else {
+		r.Incomplete++
 	}
 }
 
@@ -141,7 +157,7 @@ func (r *resolver) hide(e *entry) {
 	if !e.labeled {
 		r.Presumed++
 	}
-	if e.rank.Incomplete {
+	if e.rank.Incomplete && !r.explained.has(e.place) {
 		r.Incomplete--
 	}
 }

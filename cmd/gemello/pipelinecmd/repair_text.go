@@ -1,0 +1,144 @@
+package pipelinecmd
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"strconv"
+	"time"
+
+	"github.com/gemello/gemello/api/pipelineapi"
+	"github.com/gemello/gemello/cmd/gemello/cli"
+	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/plural"
+)
+
+// print writes the warnings of a request that has ended, and its result unless the command prints JSON.
+func (c repairCommand) print(r *pipelineapi.Repair) error {
+	for _, kept := range r.Kept {
+		fmt.Fprintf(c.App.Stderr, "%s: warning: %s\n", c.name, config.OneLine(kept.Text()))
+	}
+	for _, warning := range r.Warnings {
+		fmt.Fprintf(c.App.Stderr, "%s: warning: %s\n", c.name, config.OneLine(warning))
+	}
+	if c.JSON {
+		return nil
+	}
+
+	if !r.OpenFrom.IsZero() && !r.DryRun {
+		fmt.Fprintf(c.App.Stderr, "%s: the windows that end at %s or later are still open; the hub repairs them when they close\n", c.name, r.OpenFrom.Format(time.RFC3339))
+	}
+	if _, err := fmt.Fprintf(c.App.Stdout, "%s: %s\n", c.name, summaryOf(r)); err != nil {
+		return err
+	}
+	return printTotals(c.App.Stdout, r.Totals)
+}
+
+func summaryOf(r *pipelineapi.Repair) string {
+	hadNothing := r.State == pipelineapi.RepairDone && r.From.Equal(r.To)
+	switch {
+	case r.Accept && r.Accepted > 0:
+		return "accepted " + plural.Count(r.Accepted, "range") + " of windows; their rows stay as they are"
+	case r.Accept && hadNothing:
+		return "no window needs to be accepted"
+	case r.Doubtful && hadNothing:
+		return "no window needs a repair; to compute a range anyway, add --from"
+	}
+	return repairedRows(&r.RepairResult, r.DryRun)
+}
+
+func printTotals(out io.Writer, totals []pipelineapi.ColumnTotal) error {
+	if len(totals) == 0 {
+		return nil
+	}
+
+	w := cli.NewTable(out)
+	w.Printf("  TABLE\tCOLUMN\tTOTAL BEFORE\tTOTAL AFTER\n")
+	for _, t := range totals {
+		w.Printf("  %s\t%s\t%s\t%s\n", t.Table, config.OneLine(t.Column), totalText(t.Before), totalText(t.After))
+	}
+	return w.Flush()
+}
+
+// totalText leaves out the digits that only the order of the additions decides.
+func totalText(total float64) string {
+	const digits = 13
+	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(total, 'g', digits, 64), 64) // a formatted number parses
+	return strconv.FormatFloat(rounded, 'f', -1, 64)
+}
+
+// maxShownDoubts is how many ranges of doubtful windows get a line each.
+const maxShownDoubts = 20
+
+// doubtLines describes the doubtful windows of a pipeline, for the table of "pipeline show".
+func doubtLines(p *pipelineapi.Pipeline) (lines [][2]string) {
+	for _, d := range p.Doubts[:min(len(p.Doubts), maxShownDoubts)] {
+		ends := "by " + d.To.Format(time.RFC3339)
+		switch {
+		case d.From.Equal(d.To):
+			ends = "at " + d.To.Format(time.RFC3339)
+		case !d.From.IsZero():
+			ends = "from " + d.From.Format(time.RFC3339) + " to " + d.To.Format(time.RFC3339)
+		}
+
+		text := fmt.Sprintf("%s, %s, windows that end %s: %s", d.Table, cmp.Or(d.Device, "all devices"), ends, d.Reason)
+		lines = append(lines, [2]string{d.State, config.OneLine(text)})
+	}
+
+	if more := len(p.Doubts) - maxShownDoubts; more > 0 {
+		lines = append(lines, [2]string{"doubtful", plural.Count(more, "more range") + "; --json lists all"})
+	}
+	return lines
+}
+
+func repairedRows(r *pipelineapi.RepairResult, dryRun bool) string {
+	verb := "changed"
+	if dryRun {
+		verb = "would change"
+	}
+	text := fmt.Sprintf("%s %s (%d added, %d corrected, %d withdrawn), %d unchanged",
+		plural.Count(r.Added+r.Changed+r.Withdrawn, "row"), verb, r.Added, r.Changed, r.Withdrawn, r.Unchanged)
+	var kept int64
+	for _, k := range r.Kept {
+		kept += k.Rows
+	}
+	if kept > 0 {
+		text += fmt.Sprintf(", %d kept", kept)
+	}
+	if r.Incomplete > 0 {
+		text += fmt.Sprintf(", %d marked as incomplete", r.Incomplete)
+	}
+	if r.Emptied > 0 {
+		text += ", " + plural.Count(r.Emptied, "value") + " emptied"
+	}
+	return text
+}
+
+// repairNotes describe the pending repairs of a pipeline. The remarks have their problems.
+func repairNotes(p *pipelineapi.Pipeline) (notes []string) {
+	s := p.Repairs
+	if s == nil {
+		return nil
+	}
+	for _, r := range s.Requests {
+		if r.State == pipelineapi.RepairRunning {
+			notes = append(notes, fmt.Sprintf("the repair from %s is %d%% done", r.From.Format(time.RFC3339), r.Percent))
+		}
+	}
+	if s.Due > 0 {
+		notes = append(notes, "repairing "+plural.Count(s.Due, "range")+" of windows")
+	}
+	if s.Open > 0 {
+		notes = append(notes, plural.Count(s.Open, "range")+" of open windows will be repaired after closing")
+	}
+	return notes
+}
+
+// repairsOf sums up the automatic repairs of a pipeline, or returns "" for none.
+func repairsOf(p *pipelineapi.Pipeline) string {
+	s := p.Repairs
+	if s == nil || s.Repairs == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%s, last at %s: %s", plural.Count(s.Repairs, "time"), clockText(s.Newest), repairedRows(&s.RepairResult, false))
+}

@@ -1,0 +1,197 @@
+package leader
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/api/pipelineapi"
+	"github.com/gemello/gemello/features/repair/graph"
+	"github.com/gemello/gemello/features/repair/schedule"
+	"github.com/gemello/gemello/features/repair/tables"
+	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/doubts"
+	"github.com/gemello/gemello/windows/reasons"
+)
+
+// What the workers of a chain do for each other. All methods require the lock, except for those with a context.
+
+// tablesOf returns the tables of the pipelines that write a topic, or have written it.
+func (t *term) tablesOf(topic string) (found []*tables.Table) {
+	for _, w := range t.workers {
+		if table := w.ledger.Table(topic); table != nil {
+			found = append(found, table)
+		}
+	}
+	return found
+}
+
+// sourceTables returns the tables that the worker's pipeline reads.
+func (w *worker) sourceTables() (found []*tables.Table) {
+	for _, own := range w.ledger.Tables {
+		if own.Output == nil {
+			continue
+		}
+		for _, topic := range own.Output.Sources() {
+			found = append(found, w.tablesOf(topic)...)
+		}
+	}
+	return found
+}
+
+// missingRows returns [recompute.Options.Missing].
+func (w *worker) missingRows() map[string]doubts.Set {
+	missing := map[string]doubts.Set{}
+	for _, own := range w.ledger.Tables {
+		if own.Output == nil {
+			continue
+		}
+
+		for _, topic := range own.Output.Sources() {
+			sources := w.tablesOf(topic)
+			hasNoTable := func(o *graph.Output) bool {
+				return !slices.ContainsFunc(sources, func(t *tables.Table) bool { return t.Pipeline == o.Pipeline.Name })
+			}
+			if slices.ContainsFunc(w.known.Graph().Writers(topic), hasNoTable) { // only the history knows what the topic has lost
+				continue
+			}
+
+			for _, source := range sources {
+				lacking := own.Output.Events(topic, source.Layout, source.Entries.Where(doubts.Entry.LacksRows))
+				missing[topic] = append(missing[topic], lacking...)
+			}
+		}
+	}
+	return missing
+}
+
+// holesIn returns the rows that restores by an earlier release have taken from a topic.
+func (t *term) holesIn(topic string) (holes []settings.Hole) {
+	for _, stamps := range t.known.Stamps() {
+		for _, hole := range stamps.Holes {
+			if hole.Topic == topic {
+				holes = append(holes, hole)
+			}
+		}
+	}
+	return holes
+}
+
+// requestChain gives a remedy to the pipelines further down the chain, and returns those that have taken it.
+func (w *worker) requestChain(r pipelineapi.Repair) (names []string) {
+	for _, name := range w.known.Graph().Chain(w.name) {
+		if w.known.Graph().Pipeline(name).Plan == nil { // its table says what to do
+			continue
+		}
+
+		reader := w.worker(name)
+		if reader != nil && reader.plan != nil && reader.ledger.Request(reader.plan, r) == nil {
+			reader.changed = true
+			pause.Wake(reader.wake)
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// awaitsChain reports whether a request has yet to end in a pipeline before the worker's.
+func (w *worker) awaitsChain(r *schedule.Request) bool {
+	g := w.known.Graph()
+	for name, other := range w.workers {
+		runsToo := slices.ContainsFunc(other.ledger.Running(), func(o *schedule.Request) bool { return o.ID == r.ID })
+		if other != w && runsToo && slices.Contains(g.Chain(name), w.name) && !slices.Contains(g.Chain(w.name), name) {
+			return true
+		}
+	}
+	return false
+}
+
+// passOn tells the readers of a table about rows that a piece has written. cured are those that had been incomplete.
+//
+// A reader with the setting repair marks corrected rows itself, but a remedy does not wait for that. A reader without
+// the setting promises nothing about corrections, except that its lost input stays in doubt.
+func (w *worker) passOn(source *tables.Table, repair tables.Repair, written, cured doubts.Set) {
+	for _, o := range w.known.Graph().Readers(source.Topic) {
+		follows := o.Pipeline.Repair > 0
+		isRemedy := repair == tables.Remedy && o.Pipeline.Plan != nil
+
+		changed := cured
+		if isRemedy {
+			changed = written
+		}
+		if len(changed) == 0 || !o.Windowed || (follows && !isRemedy) {
+			continue
+		}
+
+		reader := w.worker(o.Pipeline.Name)
+		if reader == nil || reader.ledger.Table(o.Topic) == nil {
+			continue // the reader has just been deleted or changed
+		}
+
+		ends, table := o.Derive(source.Topic, source.Layout, changed), reader.ledger.Table(o.Topic)
+		if follows {
+			table.Reopen(ends, windows.TickOf(w.now()))
+			reader.enqueue(ends)
+		} else {
+			table.Add(ends, reasons.Reason{Code: reasons.SourceCorrected}, windows.TickOf(w.now()))
+		}
+		reader.changed = true
+		pause.Wake(reader.wake)
+	}
+}
+
+// inheritedBy returns the windows of a table that are in doubt because of a pipeline further up the chain.
+func (s *Service) inheritedBy(ctx context.Context, t *tables.Table) (inherited doubts.Set, _ error) {
+	if err := s.o.Doubts.CatchUp(ctx); err != nil {
+		return nil, err
+	}
+
+	all, err := s.o.Doubts.Of(ctx, t.Topic)
+	for _, w := range all.Writers {
+		if w.Pipeline == t.Pipeline {
+			inherited = w.Entries.Where(func(e doubts.Entry) bool { return e.Pipeline != t.Pipeline && e.IsOpen() && e.State != doubts.Pending })
+		}
+	}
+	return inherited, err
+}
+
+// accept ends the warnings about the worker's tables, and returns the number of their ranges.
+func (w *worker) accept(inherited map[string]doubts.Set, now time.Time) (ranges int) {
+	if w.plan == nil { // the pending windows are never going to be repaired
+		w.ledger.GiveUpQueue(now)
+	}
+
+	for _, t := range w.ledger.Tables {
+		accepted := t.Accept(inherited[t.Topic], windows.TickOf(now))
+		ranges += len(accepted)
+		w.acceptLosses(t, accepted, map[*tables.Table]bool{t: true})
+	}
+	return ranges
+}
+
+// acceptLosses accepts, further down the chain, what the accepted windows of a table have caused there.
+func (t *term) acceptLosses(source *tables.Table, accepted doubts.Set, seen map[*tables.Table]bool) {
+	isCaused := func(e doubts.Entry) bool {
+		hasLostInput := e.State == doubts.Incomplete || e.Obstacle.Code == reasons.NeedsRefill || e.Obstacle.Code == reasons.IncompleteInput
+		return e.IsOpen() && hasLostInput
+	}
+
+	for _, o := range t.known.Graph().Readers(source.Topic) {
+		reader := t.workers[o.Pipeline.Name]
+		if reader == nil {
+			continue
+		}
+		table := reader.ledger.Table(o.Topic)
+		if table == nil || seen[table] {
+			continue
+		}
+		seen[table] = true
+
+		affected := o.Derive(source.Topic, source.Layout, accepted)
+		table.AcceptOnly(table.Entries.Where(isCaused).Common(affected), windows.TickOf(t.now()))
+		reader.changed = true
+		t.acceptLosses(table, affected, seen)
+	}
+}

@@ -1,0 +1,143 @@
+package tables
+
+import (
+	"slices"
+
+	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/doubts"
+	"github.com/gemello/gemello/windows/reasons"
+)
+
+// Sight is what the hub has seen of a table's topic.
+type Sight struct {
+	// FirstRow is the end of the oldest row, or [windows.Never] if there is none.
+	FirstRow windows.Tick
+	// Keeps is how long the topic keeps its rows, or 0 if that is not known.
+	Keeps windows.Tick
+	// Replaced is when the hub noticed that the topic had replaced an earlier one, or 0.
+	Replaced windows.Tick
+	// Marked has the incomplete rows, if the hub has looked for them.
+	Marked doubts.Set
+}
+
+// SeeTopic notes the ID of the topic. If the owner has deleted the topic, the doubts end with its rows. The missing
+// rows are then a doubt only if other pipelines depend on them. A restore has a note of its own.
+func (t *Table) SeeTopic(id string, stamps *settings.Stamps, hasReaders bool, now windows.Tick) {
+	isRestore := func(n settings.Note) bool { return n.Cause == reasons.Restored }
+	wasReplaced := t.Known && t.TopicID != "" && id != t.TopicID
+	t.TopicID = id
+	if !wasReplaced || slices.ContainsFunc(stamps.NotesAfter(t.Topic, t.Noted), isRestore) {
+		return
+	}
+
+	t.Entries, t.fresh = nil, nil
+	if hasReaders {
+		t.Add(t.Past(windows.UpTo(now)), reasons.Reason{Code: reasons.TopicReplaced}, now)
+	} else {
+		t.Begin = now
+	}
+}
+
+// Past returns the windows of a span that are not older than the table.
+func (t *Table) Past(ends windows.Span) doubts.Set {
+	ends.After = max(ends.After, t.Begin)
+	if t.Output != nil {
+		ends = t.Output.Trim(ends)
+	}
+	return doubts.Set(nil).With(t.Grid(), doubts.Entry{Ends: ends}).OnGrid(t.Grid())
+}
+
+// SeeRows notes where the table begins, and which of its rows are marked.
+func (t *Table) SeeRows(s Sight, stamps *settings.Stamps, now windows.Tick) {
+	t.Begin = min(t.Begin, stamps.Begin(t.Topic))
+	if s.FirstRow != windows.Never {
+		t.Begin = min(t.Begin, s.FirstRow-1)
+	}
+
+	explained := t.Entries.Where(func(e doubts.Entry) bool { return e.Accepted || !e.AwaitsReread() })
+	t.Add(s.Marked.Without(explained).OnGrid(t.Grid()), reasons.Reason{Code: reasons.MarkedRows}, now)
+
+	if s.Keeps > 0 && t.Expirable(now-s.Keeps) {
+		t.Expire(now-s.Keeps, s.FirstRow)
+	}
+}
+
+// Take moves a note into the set, after [Table.SeeRows]. It returns the windows that are pending instead. switched is
+// the time up to which the runs before the newest edit write rows, or Unset.
+func (t *Table) Take(n settings.Note, s Sight, switched, now windows.Tick) (pending doubts.Set) {
+	t.Noted = max(t.Noted, n.Stamp)
+	ends := n.Ends
+
+	switch n.Cause {
+	case reasons.Restored:
+		// The first records of a topic can be of any age, so the lost rows may be older than any that was seen.
+		if t.Output != nil && !t.Output.ReadsDevices() && ends.After == windows.Unset && s.Keeps > 0 {
+			t.Begin = min(t.Begin, max(now-s.Keeps, 0))
+		}
+		if t.Begin == windows.Never {
+			t.Begin = 0
+		}
+
+	case reasons.QueryChanged, reasons.RepairAdded:
+		t.Types = nil // the query may read other fields
+		if !n.Pending {
+			ends = editedEnds(n, s, switched)
+		}
+	}
+
+	where := t.Past(ends)
+	if n.Pending {
+		t.Reopen(where, now)
+		return where
+	}
+
+	t.Add(where, reasons.Reason{Code: n.Cause}, min(n.Time(), now))
+	return nil
+}
+
+// editedEnds returns the windows that the query before an edit has written, or is still going to write.
+func editedEnds(n settings.Note, s Sight, switched windows.Tick) windows.Span {
+	if s.FirstRow == windows.Never && switched <= n.Time() { // that query has left no row
+		return windows.Span{}
+	}
+
+	// The note is from before the switch, and the earlier run has gone on since.
+	if n.Ends.IsEmpty() {
+		return windows.UpTo(max(switched, n.Time()))
+	}
+	return windows.UpTo(max(switched, n.Ends.Last()))
+}
+
+// TakeReport adds a report of an earlier release on windows that a repair has kept. If the repair has met no rows,
+// the report may reach back before the table.
+func (t *Table) TakeReport(obstacle reasons.Reason, ends windows.Span, hasRows bool, now windows.Tick) {
+	where := doubts.Set{{Ends: ends}}
+	if !hasRows {
+		where = t.Past(ends)
+	}
+	where = where.Changed(func(e *doubts.Entry) { e.Device = obstacle.Device })
+
+	doubt := doubts.Doubt{State: doubts.Outdated, Cause: reasons.Reason{Code: reasons.KeptEarlier}, Obstacle: obstacle}
+	doubt.Obstacle.Device = ""
+	switch {
+	case obstacle.Code == reasons.NeedsReread: // the type knows whether it still has stale readings
+		doubt.Obstacle = reasons.Reason{}
+	case !hasRows:
+		doubt.State = doubts.Incomplete
+	}
+	t.add(where, doubt, now)
+}
+
+// Untaken returns the entries that readers must add for a note until the table has taken it. begin is a time before
+// all rows, or [windows.Never].
+func Untaken(n settings.Note, begin windows.Tick) doubts.Entry {
+	e := doubts.Entry{Ends: n.Ends, Doubt: doubts.Doubt{State: StateOf(n.Cause), Cause: reasons.Reason{Code: n.Cause}}, Since: n.Time()}
+	if n.Pending {
+		e.State = doubts.Pending
+	}
+	if begin != windows.Never {
+		e.Ends.After = max(e.Ends.After, begin)
+	}
+	return e
+}

@@ -1,0 +1,143 @@
+package tables
+
+import (
+	"slices"
+
+	"github.com/gemello/gemello/sql/past/recompute"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/doubts"
+	"github.com/gemello/gemello/windows/reasons"
+)
+
+// Repair says on whose behalf a piece runs.
+type Repair uint8
+
+// The kinds of repairs.
+const (
+	Automatic Repair = iota // for marks; writes no outdated or accepted window
+	Remedy                  // for the doubtful windows; writes an accepted window only if it is in doubt again
+	Range                   // for a range; writes every window
+)
+
+// Piece describes a piece of a repair.
+type Piece struct {
+	Repair Repair
+	// Devices are sorted, or nil for all devices.
+	Devices []string
+	// Pending has the pending windows that the piece answers. An automatic piece takes them out of the queue.
+	Pending doubts.Set
+}
+
+// Curable returns the windows that a remedy computes. Computing those that await a reread would change nothing.
+func (t *Table) Curable() doubts.Set {
+	return t.Entries.Where(func(e doubts.Entry) bool { return e.IsOpen() && !e.AwaitsReread() })
+}
+
+// Frozen returns the windows that no automatic repair writes.
+func (t *Table) Frozen() doubts.Set {
+	return t.Entries.Where(func(e doubts.Entry) bool { return e.Accepted || e.State == doubts.Outdated })
+}
+
+// Guard says which windows a piece must leave alone. It is immutable, so the piece can use it without a lock.
+type Guard struct {
+	frozen, wanted doubts.Set
+	frozenIndex    doubts.Index
+	wantedIndex    doubts.Index
+}
+
+// BeginPiece must be called before a piece reads anything.
+func (t *Table) BeginPiece(repair Repair) *Guard {
+	t.fresh = nil
+
+	g := &Guard{}
+	switch repair {
+	case Automatic:
+		g.frozen = t.Frozen()
+	case Remedy:
+		g.wanted = t.Curable()
+		g.frozen = t.Entries.Where(doubts.Entry.IsAccepted).Without(g.wanted)
+	case Range:
+	}
+
+	g.frozenIndex, g.wantedIndex = g.frozen.Index(), g.wanted.Index()
+	return g
+}
+
+// Skips reports whether the piece must leave alone any of some windows of a device.
+func (g *Guard) Skips(device string, ends windows.Span) bool {
+	// A set cannot leave out one device, so an entry for all devices can still have a wanted window.
+	isWanted := device != "" && ends.First() == ends.Last() && g.wantedIndex.Overlaps(device, ends)
+	return !isWanted && g.frozenIndex.Overlaps(device, ends)
+}
+
+// Settle removes the windows that a finished piece has computed, and adds what it has found out.
+func (t *Table) Settle(p Piece, g *Guard, found recompute.Findings, now windows.Tick) {
+	covered := doubts.Set{{Ends: found.Computed}}
+	if p.Devices != nil {
+		covered = nil
+		for _, device := range p.Devices {
+			covered = append(covered, doubts.Entry{Device: device, Ends: found.Computed})
+		}
+	}
+
+	// Only a reread ends the wait for a reread.
+	settled := t.Entries.Where(func(e doubts.Entry) bool { return !e.AwaitsReread() })
+	touched := settled.Common(covered)
+	obstacles := slices.Concat(found.Kept, found.Lacking.Without(found.Kept))
+	left := slices.Concat(
+		t.Entries.Where(doubts.Entry.AwaitsReread),
+		settled.Without(covered).OnGrid(t.Grid()),
+		touched.Common(g.frozen).OnGrid(t.Grid()),
+		hindered(touched.Without(g.frozen), obstacles),
+		touched.Where(doubts.Entry.IsAccepted).Common(found.Marked),
+		t.fresh,
+	)
+	t.set(left)
+
+	if p.Repair == Automatic {
+		t.keepPending(p.Pending.Without(g.frozen), found, now)
+	}
+
+	// An incomplete row is in the set however it came to be written.
+	known := t.Entries.Where(func(e doubts.Entry) bool { return e.Accepted || e.Obstacle.Code != "" })
+	t.Entries = t.Entries.With(t.Grid(), found.Marked.Without(known).OnGrid(t.Grid()).Changed(func(e *doubts.Entry) {
+		e.State, e.Cause, e.Since = doubts.Incomplete, reasons.Reason{Code: reasons.MarkedRows}, now
+	})...)
+
+	if len(found.Written) > 0 {
+		t.Begin = min(t.Begin, found.Written.Span().After)
+	}
+}
+
+// keepPending keeps the pending windows in doubt that an automatic piece could not compute.
+func (t *Table) keepPending(pending doubts.Set, found recompute.Findings, now windows.Tick) {
+	as := func(state doubts.State, parts doubts.Set) doubts.Set {
+		return parts.Changed(func(e *doubts.Entry) {
+			e.State, e.Cause, e.Since = state, reasons.Reason{Code: reasons.InputChanged}, now
+		})
+	}
+
+	// Where no row has stayed, a later reading can still improve the row, so those windows are not frozen.
+	kept := hindered(pending, found.Kept)
+	lacking := hindered(pending, found.Lacking).Without(kept).Without(t.Entries).OnGrid(t.Grid())
+	t.Entries = t.Entries.With(t.Grid(), slices.Concat(as(doubts.Outdated, kept), as(doubts.Incomplete, lacking))...)
+}
+
+// hindered returns the parts of some entries that have met obstacles, each with its obstacle.
+func hindered(entries, obstacles doubts.Set) (parts doubts.Set) {
+	var seen []reasons.Reason
+	for _, o := range obstacles {
+		if slices.Contains(seen, o.Obstacle) {
+			continue
+		}
+		seen = append(seen, o.Obstacle)
+
+		same := obstacles.Where(func(other doubts.Entry) bool { return other.Obstacle == o.Obstacle })
+		parts = append(parts, entries.Common(same).Changed(func(e *doubts.Entry) {
+			if e.IsOpen() {
+				e.Obstacle = o.Obstacle
+			}
+		})...)
+	}
+	return parts
+}

@@ -1,0 +1,157 @@
+package tables
+
+import (
+	"slices"
+
+	"github.com/gemello/gemello/features/repair/graph"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/doubts"
+	"github.com/gemello/gemello/windows/reasons"
+)
+
+// Table has the outdated, incomplete and accepted windows among the rows that one pipeline writes to one topic. The
+// pending windows are the queue of the pipeline's ledger, so that no second copy of them can differ.
+//
+// # Invariants
+//
+//   - Only [Table.Settle], [Table.Accept] and the end of the rows take the doubt from a window. A reread hands its
+//     windows over to the queue.
+//   - A window that a repair keeps stays as it is, and gets the obstacle. Keeping a window adds no doubt.
+//   - What enters during a piece outlasts that piece, whose scan may have missed the cause.
+//
+// Why not store the doubt in each row's label: a missing row has no label, and an edit would have to write every row
+// again, which all sinks would take for corrections.
+type Table struct {
+	Pipeline, Topic string
+	Layout          doubts.Layout
+	// Output is nil if no stored pipeline of that name writes the topic. It is not stored.
+	Output *graph.Output
+
+	// Known says that the hub has looked at the topic, whose ID was TopicID then. The ID of a missing topic is "".
+	Known   bool
+	TopicID string
+	// Begin is a time before all rows that the table has had, or [windows.Never].
+	Begin windows.Tick
+	// Noted is the stamp of the newest note that the table has taken.
+	Noted uint64
+	// Types has the device types as the table has last seen them.
+	Types map[string]SeenType
+
+	Entries doubts.Set
+
+	fresh doubts.Set // the entries since BeginPiece
+}
+
+// New returns the table of an output that has none yet.
+func New(o *graph.Output) *Table {
+	return &Table{Pipeline: o.Pipeline.Name, Topic: o.Topic, Layout: o.Layout, Output: o, Begin: windows.Never}
+}
+
+// Follow adapts the table to the present output of its pipeline, which may be nil.
+func (t *Table) Follow(o *graph.Output) {
+	t.Output = o
+	if o == nil {
+		return
+	}
+
+	if o.Layout.DeviceKeys == nil && t.Layout.DeviceKeys != nil { // the new rows combine devices
+		t.set(t.Entries.Changed(func(e *doubts.Entry) { e.Device = "" }))
+	}
+	t.Layout = o.Layout
+}
+
+// Grid returns the ends of the table's windows.
+func (t *Table) Grid() doubts.Grid {
+	if t.Output == nil {
+		return doubts.AnyTime{}
+	}
+	return t.Output
+}
+
+// Affected returns the ends of the rows that records with some event times can change.
+func (t *Table) Affected(events windows.Span) windows.Span {
+	if t.Output == nil {
+		return events.Widen(0, t.Layout.Length)
+	}
+	return t.Output.Affected(events)
+}
+
+func (t *Table) set(entries doubts.Set) { t.Entries = doubts.Set(nil).With(t.Grid(), entries...) }
+
+// Add puts some windows in doubt, whatever their present state. They keep their devices and ends.
+func (t *Table) Add(where doubts.Set, cause reasons.Reason, now windows.Tick) {
+	t.add(where, doubts.Doubt{State: StateOf(cause.Code), Cause: cause}, now)
+}
+
+func (t *Table) add(where doubts.Set, doubt doubts.Doubt, now windows.Tick) {
+	added := where.Changed(func(e *doubts.Entry) {
+		e.Doubt, e.Since = doubt, now
+		if t.Layout.DeviceKeys == nil {
+			e.Device = ""
+		}
+	})
+
+	t.Entries = t.Entries.With(t.Grid(), added...)
+	t.fresh = t.fresh.With(t.Grid(), added...)
+}
+
+// StateOf returns the state that a cause gives to windows if no repair is due.
+func StateOf(cause reasons.Code) doubts.State {
+	if cause.LosesRows() || cause == reasons.MarkedRows {
+		return doubts.Incomplete
+	}
+	return doubts.Outdated
+}
+
+// Reopen makes the accepted windows among some changed windows outdated, because no automatic repair writes them.
+func (t *Table) Reopen(changed doubts.Set, now windows.Tick) {
+	if accepted := t.Entries.Where(doubts.Entry.IsAccepted); len(accepted) > 0 {
+		t.Add(changed.Common(accepted).OnGrid(t.Grid()), reasons.Reason{Code: reasons.InputChanged}, now)
+	}
+}
+
+// Accept ends the warnings about the table's own windows, and about those that it has inherited. It returns the
+// windows that it has accepted.
+func (t *Table) Accept(inherited doubts.Set, now windows.Tick) doubts.Set {
+	open := slices.Concat(t.Entries.Where(doubts.Entry.IsOpen), inherited)
+	return t.AcceptOnly(open, now)
+}
+
+// AcceptOnly accepts some of the table's entries, or parts of them.
+func (t *Table) AcceptOnly(open doubts.Set, now windows.Tick) doubts.Set {
+	// A repair can still complete a window that has not ended.
+	unended := open.Where(func(e doubts.Entry) bool { return e.State == doubts.Incomplete }).Within(windows.Since(now + 1))
+	accepted := slices.Concat(
+		open.Where(func(e doubts.Entry) bool { return e.State != doubts.Incomplete }),
+		open.Where(func(e doubts.Entry) bool { return e.State == doubts.Incomplete }).Without(unended).OnGrid(t.Grid()),
+	)
+
+	var left doubts.Set
+	for _, e := range t.Entries {
+		same := accepted.Where(func(a doubts.Entry) bool { return a.Doubt == e.Doubt })
+		left = append(left, doubts.Set{e}.Without(same).OnGrid(t.Grid())...)
+	}
+
+	accepted = accepted.Changed(func(e *doubts.Entry) {
+		e.Doubt = doubts.Doubt{State: e.State, Cause: e.Cause, Accepted: true}
+		e.Since = now
+	})
+	t.set(slices.Concat(left, accepted))
+	return accepted
+}
+
+// Expirable reports whether the table has entries whose rows were written before a time.
+func (t *Table) Expirable(before windows.Tick) bool {
+	return slices.ContainsFunc(t.Entries, func(e doubts.Entry) bool { return e.Since < before && e.Ends.After < before })
+}
+
+// Expire forgets the windows whose rows retention has deleted. Rows that were written before a time may be gone, and
+// no row is left that ends before firstRow.
+func (t *Table) Expire(before, firstRow windows.Tick) {
+	gone := min(before, firstRow-1)
+	t.set(t.Entries.Changed(func(e *doubts.Entry) {
+		if e.Since < before { // otherwise a repair would write a row that is not about to expire
+			e.Ends.After = max(e.Ends.After, gone)
+		}
+	}).OnGrid(t.Grid()))
+}

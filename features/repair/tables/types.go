@@ -1,0 +1,134 @@
+package tables
+
+import (
+	"fmt"
+	"hash/crc32"
+	"maps"
+	"slices"
+
+	"github.com/gemello/gemello/hub/pastsql"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/doubts"
+	"github.com/gemello/gemello/windows/reasons"
+)
+
+// oldestDays is the part of the history in which a stale reading suggests that the expired readings were stale too.
+const oldestDays = 2 * windows.Day
+
+// SeenType is a device type as a table has last seen it.
+type SeenType struct {
+	Drivers []uint32 `json:"drivers,omitempty"` // see pastsql.TypeUse
+	// Stale is a hash of the windows that awaited a reread, or 0 if there were none.
+	Stale uint32 `json:"stale,omitempty"`
+}
+
+// HasSeen reports whether [Table.SeeTypes] would change nothing.
+func (t *Table) HasSeen(uses []pastsql.TypeUse) bool {
+	return maps.EqualFunc(t.Types, t.seen(uses), func(a, b SeenType) bool {
+		return a.Stale == b.Stale && slices.Equal(a.Drivers, b.Drivers)
+	}) && len(t.unawaited(uses)) == 0
+}
+
+// seen returns the next value of Table.Types. A deleted type changes no reading, so it keeps its drivers for a
+// successor of the same name.
+func (t *Table) seen(uses []pastsql.TypeUse) map[string]SeenType {
+	const maxDeleted = 256
+
+	all := map[string]SeenType{}
+	if len(t.Types) < len(uses)+maxDeleted {
+		for name, old := range t.Types {
+			all[name] = SeenType{Drivers: old.Drivers}
+		}
+	}
+
+	for _, use := range uses {
+		seen := SeenType{Drivers: use.Drivers}
+		if !use.Arrived.IsEmpty() {
+			seen.Stale = crc32.ChecksumIEEE(fmt.Append(nil, use.Arrived, use.Measured, use.Devices)) | 1
+		}
+		all[use.Name] = seen
+	}
+
+	maps.DeleteFunc(all, func(_ string, seen SeenType) bool { return seen.Drivers == nil && seen.Stale == 0 })
+	return all
+}
+
+// unawaited returns the entries that wait for the reread of a type which has no stale readings.
+func (t *Table) unawaited(uses []pastsql.TypeUse) doubts.Set {
+	return t.Entries.Where(func(e doubts.Entry) bool {
+		isStale := func(use pastsql.TypeUse) bool { return use.Name == e.Cause.Subject && !use.Arrived.IsEmpty() }
+		return e.AwaitsReread() && e.IsOpen() && !slices.ContainsFunc(uses, isStale)
+	})
+}
+
+// SeeTypes makes the windows outdated whose readings await a reread, or have expired since their driver changed. It
+// returns the windows whose reread has ended, which are pending instead. Readings from before oldest have expired.
+func (t *Table) SeeTypes(uses []pastsql.TypeUse, oldest, now windows.Tick) (pending doubts.Set) {
+	next := t.seen(uses)
+	for _, use := range uses {
+		before := t.Types[use.Name]
+		if t.Output == nil || (before.Stale == next[use.Name].Stale && slices.Equal(before.Drivers, use.Drivers)) {
+			continue
+		}
+
+		// A further driver, such as that for a new firmware, leaves the earlier readings as they are.
+		isGone := func(driver uint32) bool { return !slices.Contains(use.Drivers, driver) }
+		hasChanged := slices.ContainsFunc(before.Drivers, isGone)
+
+		t.seeExpired(use, hasChanged, oldest, now)
+		if !use.Arrived.IsEmpty() {
+			pending = append(pending, t.seeStale(use, hasChanged, now)...)
+		}
+	}
+	t.Types = next
+
+	ended := t.unawaited(uses)
+	t.Entries = t.Entries.Where(func(e doubts.Entry) bool { return !slices.Contains(ended, e) })
+	t.fresh = t.fresh.Where(func(e doubts.Entry) bool { return !e.AwaitsReread() }) // Settle keeps those anyway
+	return append(pending, ended...)
+}
+
+// seeExpired makes the windows outdated that a changed driver may concern, but no reread can reach.
+func (t *Table) seeExpired(use pastsql.TypeUse, hasChanged bool, oldest, now windows.Tick) {
+	expired := t.Past(t.Affected(windows.UpTo(oldest)))
+	isNewlyStale := t.Types[use.Name].Stale == 0 && !use.Arrived.IsEmpty()
+
+	switch {
+	case hasChanged:
+	case isNewlyStale && use.Arrived.First() <= oldest+oldestDays:
+		expired = forDevices(expired, use.Devices)
+	default:
+		return
+	}
+
+	t.add(expired, doubts.Doubt{
+		State: doubts.Outdated, Cause: reasons.Reason{Code: reasons.DriverChanged, Subject: use.Name}, Obstacle: reasons.Reason{Code: reasons.LostToExpiry},
+	}, now)
+}
+
+// seeStale replaces the windows that await the reread of a type, and returns those that no longer do.
+func (t *Table) seeStale(use pastsql.TypeUse, hasChanged bool, now windows.Tick) doubts.Set {
+	cause := reasons.Reason{Code: reasons.NeedsReread, Subject: use.Name}
+	awaiting := forDevices(t.Past(t.Affected(t.Output.InputOf(use.Arrived, use.Measured))), use.Devices)
+	if !hasChanged { // the owner has accepted those readings before
+		awaiting = awaiting.Without(t.Entries.Where(func(e doubts.Entry) bool { return e.Accepted && e.Cause == cause })).OnGrid(t.Grid())
+	}
+
+	isFormer := func(e doubts.Entry) bool { return e.IsOpen() && e.Cause == cause }
+	former := t.Entries.Where(isFormer)
+	t.Entries = t.Entries.Where(func(e doubts.Entry) bool { return !isFormer(e) })
+	t.Add(awaiting, cause, now)
+	return former
+}
+
+// forDevices repeats entries for each of some devices. Nil stands for all devices.
+func forDevices(entries doubts.Set, devices []string) (all doubts.Set) {
+	if devices == nil {
+		return entries
+	}
+
+	for _, device := range devices {
+		all = append(all, entries.Changed(func(e *doubts.Entry) { e.Device = device })...)
+	}
+	return all
+}

@@ -1,0 +1,145 @@
+package doubts
+
+import (
+	"slices"
+
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/rowid"
+)
+
+// QuietFor is how long a repair may be pending before a query warns.
+const QuietFor = windows.Minute
+
+// Table is what a reader knows of the doubtful windows of a topic. The zero value has none. It is immutable.
+type Table struct {
+	Topic   string
+	Writers []Writer
+	// Now is the time of the read.
+	Now windows.Tick
+	// Concealed says that the reader may not see pipelines, and so gets only windows and reasons.
+	Concealed bool
+}
+
+// Writer has the doubtful windows among the rows of one pipeline.
+type Writer struct {
+	Layout
+	Pipeline string
+	Label    uint32 // the rowid.Label.Writer of its rows
+	// Entries has the pipeline's own windows, and those that depend on a doubtful window further up the chain.
+	Entries Set
+}
+
+// Layout says how the rows of a pipeline relate to devices and windows.
+type Layout struct {
+	// DeviceKeys says which value of a row's group is its device, by the row's branch. It is nil unless each row
+	// depends on one device. DeviceColumn is then the column with that value, if all rows have the same column.
+	DeviceKeys   []int  `json:"deviceKeys,omitempty"`
+	DeviceColumn string `json:"deviceColumn,omitempty"`
+	// EndColumn has the end of a row's window, if the rows have such a column.
+	EndColumn string `json:"endColumn,omitempty"`
+	// Length is that of the longest window.
+	Length windows.Tick `json:"length,omitempty"`
+	// Delay is how long after its end a window closes.
+	Delay windows.Tick `json:"delay,omitempty"`
+}
+
+// DeviceOf returns the only device that a row depends on, or "".
+func (l *Layout) DeviceOf(label *rowid.Label) string {
+	if int(label.Branch) >= len(l.DeviceKeys) {
+		return ""
+	}
+
+	key := l.DeviceKeys[label.Branch]
+	group, err := windows.DecodeTuple(label.Group, nil)
+	if err != nil || key < 0 || key >= len(group) || group[key].Kind() != windows.String {
+		return ""
+	}
+	return group[key].Str()
+}
+
+// StateOf returns the state of a row.
+func (t *Table) StateOf(label *rowid.Label) State {
+	state, accepted := Final, false
+	t.eachEntryOf(label, func(e *Entry) {
+		if e.Accepted {
+			accepted = true
+		} else {
+			state = state.Worse(e.State)
+		}
+	})
+
+	// A row can be marked without an entry, for example after a restart of its pipeline.
+	if label.Incomplete && !accepted {
+		return state.Worse(Incomplete)
+	}
+	return state
+}
+
+// Explains reports whether the set says what is wrong with a marked row, or that the owner has accepted the row.
+func (t *Table) Explains(label *rowid.Label) (found bool) {
+	t.eachEntryOf(label, func(e *Entry) { found = found || e.State != Pending })
+	return found
+}
+
+func (t *Table) eachEntryOf(label *rowid.Label, visit func(*Entry)) {
+	for i := range t.Writers {
+		w := &t.Writers[i]
+		if w.Label != label.Writer {
+			continue
+		}
+
+		device := w.DeviceOf(label)
+		for j := 0; j < len(w.Entries) && w.Entries[j].Ends.After < label.End; j++ {
+			if e := &w.Entries[j]; e.Ends.Has(label.End) && e.concerns(device) {
+				visit(e)
+			}
+		}
+	}
+}
+
+// Selection is the part of a table that a reader asks for.
+type Selection struct {
+	Ends windows.Span
+	// Values returns the only strings that a column can have in the wanted rows, in order. It reports false if
+	// the column can have any value. It may be nil.
+	Values func(column string) ([]string, bool)
+}
+
+// Reported returns the entries of a selection that are worth a warning. It leaves out the windows that are still
+// open, that the owner has accepted, or whose repair has only just become due.
+func (t *Table) Reported(s Selection) (found Set) {
+	for i := range t.Writers {
+		w := &t.Writers[i]
+		wants := s.wantsDevice(w.DeviceColumn)
+
+		for _, e := range w.Entries {
+			closed := t.Now - w.Delay
+			if e.State == Pending {
+				closed -= QuietFor
+			}
+			e.Ends = e.Ends.Common(s.Ends).Common(windows.UpTo(closed))
+
+			justDue := e.State == Pending && e.Since > t.Now-QuietFor
+			if e.IsOpen() && !e.Ends.IsEmpty() && !justDue && wants(e.Device) {
+				found = append(found, e)
+			}
+		}
+	}
+
+	slices.SortStableFunc(found, byFirstEnd)
+	return found
+}
+
+// wantsDevice returns a function that reports whether the selection can have rows of a device, or of any for "".
+func (s *Selection) wantsDevice(column string) func(device string) bool {
+	var devices []string
+	limited := false
+	if s.Values != nil && column != "" {
+		devices, limited = s.Values(column)
+	}
+
+	return func(device string) bool {
+		_, listed := slices.BinarySearch(devices, device)
+		return listed || device == "" || !limited
+	}
+}

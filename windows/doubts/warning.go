@@ -1,0 +1,174 @@
+package doubts
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gemello/gemello/internal/plural"
+	"github.com/gemello/gemello/internal/warning"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/reasons"
+)
+
+// The codes of the warning. The later code wins if the warning reports several states.
+const (
+	PendingRows    = "pendingRows"
+	OutdatedRows   = "outdatedRows"
+	IncompleteRows = "incompleteRows"
+)
+
+const (
+	// maxCauses is how many causes a warning spells out.
+	maxCauses = 2
+	// maxDevices is how many devices it names.
+	maxDevices = 3
+)
+
+// AddWarning returns some warnings about the table together with that of [Table.Warning]. A warning about marked
+// rows becomes a part of the latter, so that a reader gets one warning about doubtful rows.
+func (t *Table) AddWarning(others []warning.Coded, reported Set) []warning.Coded {
+	w, found := t.Warning(reported)
+	if !found {
+		return others
+	}
+
+	all := slices.Clone(others)
+	if at := slices.IndexFunc(all, func(o warning.Coded) bool { return o.Code == IncompleteRows }); at >= 0 {
+		all[at].Message = w.Message + ". Also, " + all[at].Message
+		return all
+	}
+	return append(all, w)
+}
+
+// Warning returns the one warning about some reported entries of the table. It reports false if there are none.
+func (t *Table) Warning(reported Set) (warning.Coded, bool) {
+	if len(reported) == 0 {
+		return warning.Coded{}, false
+	}
+
+	groups := t.byDoubt(reported)
+	var sentences []string
+	for _, group := range groups[:min(len(groups), maxCauses)] {
+		sentences = append(sentences, t.describe(group))
+	}
+
+	text := strings.Join(sentences, ". Also, ")
+	if more := len(groups) - len(sentences); more > 0 {
+		text += fmt.Sprintf(". Further windows are in doubt for %s", plural.Count(more, "other reason"))
+	}
+	return warning.Coded{Code: reported.code(), Message: text}, true
+}
+
+func (s Set) code() string {
+	has := func(state State) bool {
+		return slices.ContainsFunc(s, func(e Entry) bool { return e.State == state })
+	}
+
+	switch {
+	case has(Incomplete): // programs have relied on this code for lost input since before the others
+		return IncompleteRows
+	case has(Outdated):
+		return OutdatedRows
+	}
+	return PendingRows
+}
+
+// byDoubt groups the entries by their doubts, in the order in which the owner should deal with them.
+func (t *Table) byDoubt(s Set) (groups []Set) {
+	for _, e := range s {
+		at := slices.IndexFunc(groups, func(group Set) bool { return group[0].Doubt == e.Doubt })
+		if at < 0 {
+			at = len(groups)
+			groups = append(groups, nil)
+		}
+		groups[at] = append(groups[at], e)
+	}
+
+	urgency := func(e Entry) int {
+		switch {
+		case e.AwaitsReread(): // a repair before the reread would use the old readings
+			return Outdated.rank() + 2
+		case e.State != Pending && !t.isWrittenBy(e.Pipeline): // a repair goes on down the chain
+			return Outdated.rank() + 1
+		}
+		return e.State.rank()
+	}
+	slices.SortStableFunc(groups, func(a, b Set) int { return cmp.Compare(urgency(b[0]), urgency(a[0])) })
+	return groups
+}
+
+// describe returns a sentence about entries with one doubt.
+func (t *Table) describe(group Set) string {
+	d := group[0].Doubt
+	subject := "rows of " + t.Topic
+	if devices := group.Devices(); devices[0] != "" && !t.Concealed {
+		subject += " for " + nameDevices(devices)
+	}
+
+	predicate := "are outdated"
+	switch d.State {
+	case Pending:
+		predicate = "await a repair"
+	case Incomplete:
+		predicate = "may be incomplete or missing"
+	case Outdated, Final:
+	}
+
+	text := fmt.Sprintf("%s %s (%s), because %s", subject, predicate, nameWindows(group.Span()), t.Reason(d))
+	if t.Concealed {
+		return text
+	}
+	return text + "; " + d.Advice()
+}
+
+// Reason returns the cause of a doubt, and any obstacle, in words that can follow "because".
+func (t *Table) Reason(d Doubt) string {
+	text := reasons.Reason.Text
+	if t.Concealed {
+		text = reasons.Reason.PublicText
+	}
+
+	reason := text(d.Cause)
+	switch {
+	case d.Obstacle.Code == "":
+	case d.Cause.Code == reasons.MarkedRows: // the obstacle says which input was missing
+		reason = text(d.Obstacle)
+	default:
+		reason += ", and a repair keeps them, because " + text(d.Obstacle)
+	}
+
+	switch {
+	case t.isWrittenBy(d.Pipeline):
+		return reason
+	case t.Concealed:
+		return "in an earlier pipeline of the chain, " + reason
+	}
+	return "in the pipeline " + d.Pipeline + ", " + reason
+}
+
+func (t *Table) isWrittenBy(pipeline string) bool {
+	return slices.ContainsFunc(t.Writers, func(w Writer) bool { return w.Pipeline == pipeline })
+}
+
+func nameDevices(ids []string) string {
+	if len(ids) > maxDevices {
+		return plural.Count(len(ids), "device")
+	}
+	return strings.Join(ids, ", ")
+}
+
+func nameWindows(ends windows.Span) string {
+	format := func(t windows.Tick) string { return t.Time().UTC().Format(time.RFC3339) }
+	first, last := format(ends.First()), format(ends.Last())
+
+	switch {
+	case first == last:
+		return "the window that ends at " + last
+	case ends.First() <= 0: // the beginning is not known
+		return "windows that end by " + last
+	}
+	return "windows that end from " + first + " to " + last
+}
