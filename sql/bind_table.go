@@ -52,7 +52,7 @@ func (b *binder) scan(item *syntax.SourceItem) *relation {
 		}
 		add(Column{Name: syntax.MeasuredText, Type: syntax.TypeTimestamp, Path: []string{syntax.MeasuredColumn}}, true)
 		if source != DevicesSource {
-			add(Column{Name: StateColumn, Type: syntax.TypeText}, true)
+			add(Column{Name: syntax.StateColumn, Type: syntax.TypeText}, true)
 		}
 	}
 	if b.postgres {

@@ -97,7 +97,7 @@ var builtinNames = map[builtin]string{
 	builtinHubStream:      "StreamId",
 	builtinHubCreated:     "CreationTimeUtc",
 	builtinMeasured:       syntax.MeasuredText,
-	builtinState:          StateColumn,
+	builtinState:          syntax.StateColumn,
 }
 
 // Builtin is a column that the hub supplies beside the fields of the payload.

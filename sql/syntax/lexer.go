@@ -298,8 +298,8 @@ func cutAtUnclosed(tokens []Token) []Token {
 	return tokens
 }
 
-// dollarName reads $twin, $twins, $time, or a member such as $version after a dot. It reports false if the text
-// starts with none of them.
+// dollarName reads $twin, $twins, $time, $state, or a member such as $version after a dot. It reports false if
+// the text starts with none of them.
 func (l *Lexer) dollarName(rest string) (Token, bool) {
 	n := 1 + NameLength(rest[1:])
 	t := Token{Kind: TokenName, Pos: l.Pos(), Text: rest[:n]}
@@ -310,6 +310,8 @@ func (l *Lexer) dollarName(rest string) (Token, bool) {
 		t.Text = MeasuredColumn
 	case !member && strings.EqualFold(t.Text, TwinsSource):
 		t.Text = TwinsSource
+	case !member && strings.EqualFold(t.Text, StateColumn):
+		t.Text = StateColumn
 	case n == 1 || !member:
 		return Token{}, false
 	}

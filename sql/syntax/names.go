@@ -25,6 +25,10 @@ const MeasuredText = "$time"
 // character, because [$time] in brackets is a field of the payload.
 const MeasuredColumn = MeasuredText + "\u2060"
 
+// StateColumn says how far the row of a window can be trusted: see package windows/doubts. Unlike $time, it is
+// an ordinary name, so a member of that name comes first. Payloads had such members before there was the column.
+const StateColumn = "$state"
+
 // WrittenAs returns the name that a step's column has if it selects name without an alias.
 func WrittenAs(name string) string {
 	if name == MeasuredColumn {
