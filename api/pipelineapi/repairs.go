@@ -86,9 +86,10 @@ type DoubtfulWindows struct {
 	Table  string `json:"table"`
 	Device string `json:"device,omitempty"` // empty for all devices
 	// From and To enclose the ends of the windows. From is zero if the windows begin with the table.
-	From  time.Time `json:"from,omitzero"`
-	To    time.Time `json:"to"`
-	State string    `json:"state"` // pending, outdated or incomplete
+	From time.Time `json:"from,omitzero"`
+	To   time.Time `json:"to"`
+	// State is pending, outdated or incomplete. Scripts search a list of pipelines for the name "state".
+	State string `json:"rowState"`
 	// Cause and Obstacle are codes. Obstacle is set if a repair has kept the rows. Reason has both in words.
 	Cause    string `json:"cause"`
 	Obstacle string `json:"obstacle,omitempty"`

@@ -79,7 +79,11 @@ func (s Set) code() string {
 // byDoubt groups the entries by their doubts, in the order in which the owner should deal with them.
 func (t *Table) byDoubt(s Set) (groups []Set) {
 	for _, e := range s {
-		at := slices.IndexFunc(groups, func(group Set) bool { return group[0].Doubt == e.Doubt })
+		// Once a repair has kept rows, the obstacle decides what the owner can do.
+		at := slices.IndexFunc(groups, func(group Set) bool {
+			hasSameObstacle := e.Obstacle.Code != "" && group[0].Obstacle == e.Obstacle && group[0].Pipeline == e.Pipeline
+			return group[0].Doubt == e.Doubt || hasSameObstacle
+		})
 		if at < 0 {
 			at = len(groups)
 			groups = append(groups, nil)
@@ -100,9 +104,9 @@ func (t *Table) byDoubt(s Set) (groups []Set) {
 	return groups
 }
 
-// describe returns a sentence about entries with one doubt.
+// describe returns a sentence about a group of entries.
 func (t *Table) describe(group Set) string {
-	d := group[0].Doubt
+	d := slices.MaxFunc(group, func(a, b Entry) int { return cmp.Compare(a.State.rank(), b.State.rank()) }).Doubt
 	subject := "rows of " + t.Topic
 	if devices := group.Devices(); devices[0] != "" && !t.Concealed {
 		subject += " for " + nameDevices(devices)

@@ -19,6 +19,7 @@ const (
 	InputChanged    Code = "input-changed"
 	BeyondRepair    Code = "beyond-repair"
 	QueryChanged    Code = "query-changed"
+	WindowsChanged  Code = "windows-changed" // or the grouping, so that the rows may have other ends
 	RepairAdded     Code = "repair-added"
 	Recreated       Code = "recreated"
 	DriverChanged   Code = "driver-changed" // the subject is the device type

@@ -4,9 +4,10 @@ import "strings"
 
 // texts has the message of each code.
 var texts = map[Code]string{
-	InputChanged:    "a reading came late or was corrected",
+	InputChanged:    "a reading came late, was missed or was corrected",
 	BeyondRepair:    "a reading came late or was corrected, and is older than the setting repair",
 	QueryChanged:    "the query has changed",
+	WindowsChanged:  "the query has changed",
 	RepairAdded:     "the pipeline had no setting repair then, and may have left out or moved late readings",
 	Recreated:       "the pipeline was deleted for a while, and may have missed readings",
 	DriverChanged:   "the type{ subject} has changed",

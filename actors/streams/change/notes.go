@@ -42,10 +42,13 @@ func (ed *Editor) notesOf(c *pending, stored *pipelines.Definition, values map[s
 	plan := ed.catalog.Plan(d)
 	meanings := meaningsOf(d, plan)
 	for _, topic := range slices.Sorted(maps.Keys(meanings)) {
-		note := settings.Note{Topic: topic, Ends: pastEnds(c.earlier.written[topic], plan, before[topic].Shape != meanings[topic].Shape)}
+		otherShape := before[topic].Shape != meanings[topic].Shape
+		note := settings.Note{Topic: topic, Ends: pastEnds(c.earlier.written[topic], plan, otherShape)}
 		switch {
 		case isEdit && stored.Repair == 0: // nothing has marked the late readings, nor noted the edits
 			note.Cause = reasons.RepairAdded
+		case otherShape:
+			note.Cause = reasons.WindowsChanged
 		case before[topic] != meanings[topic]:
 			note.Cause = reasons.QueryChanged
 		}

@@ -194,6 +194,12 @@ func (l *Ledger) postpone(r *Request) {
 		return
 	}
 
+	if r.Doubtful {
+		for _, t := range l.Tables {
+			t.Await(r.Left, windows.TickOf(r.Created))
+		}
+	}
+
 	// After an edit, Rest starts again from its From, To and Created, so those must describe all of it.
 	rest := &Request{RepairRequest: r.RepairRequest, Created: r.Created, Left: r.Left, Planned: r.Planned}
 	if old := l.Rest; old != nil {

@@ -79,11 +79,15 @@ func (t *Table) Take(n settings.Note, s Sight, switched, now windows.Tick) (pend
 			t.Begin = 0
 		}
 
-	case reasons.QueryChanged, reasons.RepairAdded:
+	case reasons.QueryChanged, reasons.WindowsChanged, reasons.RepairAdded:
 		t.Types = nil // the query may read other fields
 		if !n.Pending {
 			ends = editedEnds(n, s, switched)
 		}
+	}
+
+	if hasOtherEnds(n.Cause) && !ends.IsEmpty() {
+		ends.Until = t.Grid().NextEnd(ends.Last() - 1) // the window that replaces the last of the earlier rows
 	}
 
 	where := t.Past(ends)

@@ -33,9 +33,9 @@ func (t *Table) Curable() doubts.Set {
 	return t.Entries.Where(func(e doubts.Entry) bool { return e.IsOpen() && !e.AwaitsReread() })
 }
 
-// Frozen returns the windows that no automatic repair writes.
+// Frozen returns the windows that no automatic repair writes. That includes those which await a remedy.
 func (t *Table) Frozen() doubts.Set {
-	return t.Entries.Where(func(e doubts.Entry) bool { return e.Accepted || e.State == doubts.Outdated })
+	return t.Entries.Where(func(e doubts.Entry) bool { return e.Accepted || e.State != doubts.Incomplete })
 }
 
 // Guard says which windows a piece must leave alone. It is immutable, so the piece can use it without a lock.
@@ -86,8 +86,8 @@ func (t *Table) Settle(p Piece, g *Guard, found recompute.Findings, now windows.
 	obstacles := slices.Concat(found.Kept, found.Lacking.Without(found.Kept))
 	left := slices.Concat(
 		t.Entries.Where(doubts.Entry.AwaitsReread),
-		settled.Without(covered).OnGrid(t.Grid()),
-		touched.Common(g.frozen).OnGrid(t.Grid()),
+		settled.Without(covered),
+		touched.Common(g.frozen),
 		hindered(touched.Without(g.frozen), obstacles),
 		touched.Where(doubts.Entry.IsAccepted).Common(found.Marked),
 		t.fresh,
@@ -100,9 +100,10 @@ func (t *Table) Settle(p Piece, g *Guard, found recompute.Findings, now windows.
 
 	// An incomplete row is in the set however it came to be written.
 	known := t.Entries.Where(func(e doubts.Entry) bool { return e.Accepted || e.Obstacle.Code != "" })
-	t.Entries = t.Entries.With(t.Grid(), found.Marked.Without(known).OnGrid(t.Grid()).Changed(func(e *doubts.Entry) {
+	marked := found.Marked.Without(known).Changed(func(e *doubts.Entry) {
 		e.State, e.Cause, e.Since = doubts.Incomplete, reasons.Reason{Code: reasons.MarkedRows}, now
-	})...)
+	})
+	t.set(slices.Concat(t.Entries, marked))
 
 	if len(found.Written) > 0 {
 		t.Begin = min(t.Begin, found.Written.Span().After)
@@ -119,8 +120,8 @@ func (t *Table) keepPending(pending doubts.Set, found recompute.Findings, now wi
 
 	// Where no row has stayed, a later reading can still improve the row, so those windows are not frozen.
 	kept := hindered(pending, found.Kept)
-	lacking := hindered(pending, found.Lacking).Without(kept).Without(t.Entries).OnGrid(t.Grid())
-	t.Entries = t.Entries.With(t.Grid(), slices.Concat(as(doubts.Outdated, kept), as(doubts.Incomplete, lacking))...)
+	lacking := hindered(pending, found.Lacking).Without(kept).Without(t.Entries)
+	t.set(slices.Concat(t.Entries, as(doubts.Outdated, kept), as(doubts.Incomplete, lacking)))
 }
 
 // hindered returns the parts of some entries that have met obstacles, each with its obstacle.
@@ -136,6 +137,9 @@ func hindered(entries, obstacles doubts.Set) (parts doubts.Set) {
 		parts = append(parts, entries.Common(same).Changed(func(e *doubts.Entry) {
 			if e.IsOpen() {
 				e.Obstacle = o.Obstacle
+			}
+			if e.State == doubts.Pending { // no further repair is due
+				e.State = doubts.Outdated
 			}
 		})...)
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // Table has the outdated, incomplete and accepted windows among the rows that one pipeline writes to one topic. The
-// pending windows are the queue of the pipeline's ledger, so that no second copy of them can differ.
+// windows that await an automatic repair are the queue of the pipeline's ledger, so that no second copy can differ.
 //
 // # Invariants
 //
@@ -55,7 +55,7 @@ func (t *Table) Follow(o *graph.Output) {
 	}
 
 	if o.Layout.DeviceKeys == nil && t.Layout.DeviceKeys != nil { // the new rows combine devices
-		t.set(t.Entries.Changed(func(e *doubts.Entry) { e.Device = "" }))
+		t.Entries = doubts.Set(nil).With(o, t.Entries.Changed(func(e *doubts.Entry) { e.Device = "" })...)
 	}
 	t.Layout = o.Layout
 }
@@ -76,7 +76,20 @@ func (t *Table) Affected(events windows.Span) windows.Span {
 	return t.Output.Affected(events)
 }
 
-func (t *Table) set(entries doubts.Set) { t.Entries = doubts.Set(nil).With(t.Grid(), entries...) }
+// set replaces the entries. It lets each begin with the end of a window, because cutting leaves parts between two ends.
+func (t *Table) set(entries doubts.Set) {
+	grid := t.Grid()
+	t.Entries = doubts.Set(nil).With(grid, entries.Changed(func(e *doubts.Entry) {
+		if !hasOtherEnds(e.Cause.Code) {
+			e.Ends.After = grid.NextEnd(max(e.Ends.After, windows.MinTick)) - 1
+		}
+	})...)
+}
+
+// hasOtherEnds reports whether the rows with a cause may be those of other windows than the present query has.
+func hasOtherEnds(cause reasons.Code) bool {
+	return cause == reasons.WindowsChanged || cause == reasons.RepairAdded || cause == reasons.KeptEarlier
+}
 
 // Add puts some windows in doubt, whatever their present state. They keep their devices and ends.
 func (t *Table) Add(where doubts.Set, cause reasons.Reason, now windows.Tick) {
@@ -91,7 +104,7 @@ func (t *Table) add(where doubts.Set, doubt doubts.Doubt, now windows.Tick) {
 		}
 	})
 
-	t.Entries = t.Entries.With(t.Grid(), added...)
+	t.set(slices.Concat(t.Entries, added))
 	t.fresh = t.fresh.With(t.Grid(), added...)
 }
 
@@ -110,6 +123,14 @@ func (t *Table) Reopen(changed doubts.Set, now windows.Tick) {
 	}
 }
 
+// Await makes the doubts about some windows pending, because a remedy computes them as soon as they have closed.
+func (t *Table) Await(ends windows.Span, now windows.Tick) {
+	awaited := t.Curable().Within(ends).Where(func(e doubts.Entry) bool { return e.State == doubts.Outdated })
+
+	others := t.without(awaited)
+	t.set(slices.Concat(others, awaited.Changed(func(e *doubts.Entry) { e.State, e.Obstacle, e.Since = doubts.Pending, reasons.Reason{}, now })))
+}
+
 // Accept ends the warnings about the table's own windows, and about those that it has inherited. It returns the
 // windows that it has accepted.
 func (t *Table) Accept(inherited doubts.Set, now windows.Tick) doubts.Set {
@@ -120,17 +141,13 @@ func (t *Table) Accept(inherited doubts.Set, now windows.Tick) doubts.Set {
 // AcceptOnly accepts some of the table's entries, or parts of them.
 func (t *Table) AcceptOnly(open doubts.Set, now windows.Tick) doubts.Set {
 	// A repair can still complete a window that has not ended.
-	unended := open.Where(func(e doubts.Entry) bool { return e.State == doubts.Incomplete }).Within(windows.Since(now + 1))
-	accepted := slices.Concat(
-		open.Where(func(e doubts.Entry) bool { return e.State != doubts.Incomplete }),
-		open.Where(func(e doubts.Entry) bool { return e.State == doubts.Incomplete }).Without(unended).OnGrid(t.Grid()),
-	)
+	accepted := open.Changed(func(e *doubts.Entry) {
+		if e.State == doubts.Incomplete {
+			e.Ends.Until = min(e.Ends.Until, now)
+		}
+	}).Where(func(e doubts.Entry) bool { return !e.Ends.IsEmpty() })
 
-	var left doubts.Set
-	for _, e := range t.Entries {
-		same := accepted.Where(func(a doubts.Entry) bool { return a.Doubt == e.Doubt })
-		left = append(left, doubts.Set{e}.Without(same).OnGrid(t.Grid())...)
-	}
+	left := t.without(accepted)
 
 	accepted = accepted.Changed(func(e *doubts.Entry) {
 		e.Doubt = doubts.Doubt{State: e.State, Cause: e.Cause, Accepted: true}
@@ -138,6 +155,15 @@ func (t *Table) AcceptOnly(open doubts.Set, now windows.Tick) doubts.Set {
 	})
 	t.set(slices.Concat(left, accepted))
 	return accepted
+}
+
+// without returns the entries without some of their parts. Other doubts about the same windows stay.
+func (t *Table) without(parts doubts.Set) (left doubts.Set) {
+	for _, e := range t.Entries {
+		same := parts.Where(func(part doubts.Entry) bool { return part.Doubt == e.Doubt })
+		left = append(left, doubts.Set{e}.Without(same)...)
+	}
+	return left
 }
 
 // Expirable reports whether the table has entries whose rows were written before a time.
@@ -153,5 +179,5 @@ func (t *Table) Expire(before, firstRow windows.Tick) {
 		if e.Since < before { // otherwise a repair would write a row that is not about to expire
 			e.Ends.After = max(e.Ends.After, gone)
 		}
-	}).OnGrid(t.Grid()))
+	}))
 }
