@@ -83,12 +83,19 @@ func (t *Table) Settle(p Piece, g *Guard, found recompute.Findings, now windows.
 	// Only a reread ends the wait for a reread.
 	settled := t.Entries.Where(func(e doubts.Entry) bool { return !e.AwaitsReread() })
 	touched := settled.Common(covered)
+	skipped, tried := touched.Common(g.frozen), touched.Without(g.frozen)
+	if p.Repair == Remedy { // it has tried all open entries, also within an accepted entry for all devices
+		accepted := touched.Where(doubts.Entry.IsAccepted)
+		skipped = accepted.Common(g.frozen)
+		tried = slices.Concat(touched.Where(doubts.Entry.IsOpen), accepted.Without(g.frozen))
+	}
+
 	obstacles := slices.Concat(found.Kept, found.Lacking.Without(found.Kept))
 	left := slices.Concat(
 		t.Entries.Where(doubts.Entry.AwaitsReread),
 		settled.Without(covered),
-		touched.Common(g.frozen),
-		hindered(touched.Without(g.frozen), obstacles),
+		skipped,
+		hindered(tried, obstacles),
 		touched.Where(doubts.Entry.IsAccepted).Common(found.Marked),
 		t.fresh,
 	)
