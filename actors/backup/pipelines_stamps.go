@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
@@ -19,21 +20,56 @@ import (
 // restoreStamps gives the restored pipelines new stamps, because a sink's database may have kept their rows.
 func (r *restorer) restoreStamps(ctx context.Context) error {
 	values := r.settingValues()
+	hasRows := func(topic string) bool {
+		retained, err := r.Log.Offsets(ctx, topic)
+		return err == nil && hasRecords(retained)
+	}
+	if err := r.noteDeletedPipelines(values, hasRows); err != nil {
+		return err
+	}
+
 	for _, name := range r.Plan.pipelines {
 		var d pipelines.Definition
 		if json.Unmarshal(values[settings.Pipeline+name], &d) != nil {
 			continue // the node reports the damaged definition
 		}
 
-		hasRows := func(topic string) bool {
-			retained, err := r.Log.Offsets(ctx, topic)
-			return err == nil && hasRecords(retained)
-		}
 		entries, err := restoredStamps(&d, values[settings.PipelineStamps+name], r.Plan.positions[name], hasRows, r.Now)
 		if err != nil {
 			return err
 		}
 		r.settings = append(r.settings, entries...)
+	}
+	return nil
+}
+
+// noteDeletedPipelines notes the rows that deleted pipelines have lost, for a new pipeline of the same name.
+func (r *restorer) noteDeletedPipelines(values map[string][]byte, hasRows func(topic string) bool) error {
+	for _, key := range slices.Sorted(maps.Keys(values)) {
+		name, isStamps := strings.CutPrefix(key, settings.PipelineStamps)
+		if !isStamps || values[settings.Pipeline+name] != nil {
+			continue
+		}
+
+		stamps := settings.ParseStamps(values[key])
+		topics := slices.Concat(slices.Collect(maps.Keys(stamps.Written)), slices.Collect(maps.Keys(stamps.Meanings)))
+		slices.Sort(topics)
+		lost := slices.DeleteFunc(slices.Compact(topics), hasRows)
+		if len(lost) == 0 {
+			continue
+		}
+
+		// Newest also dates the deletion, so it moves only by a step.
+		stamps.Advance(time.Time{})
+		for _, topic := range lost {
+			stamps.AddNote(settings.Note{Topic: topic, Ends: windows.UpTo(windows.TickOf(r.Now)), Cause: reasons.Restored})
+		}
+
+		e, err := stamps.Entry(name)
+		if err != nil {
+			return err
+		}
+		r.settings = append(r.settings, e)
 	}
 	return nil
 }

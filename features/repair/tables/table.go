@@ -125,6 +125,12 @@ func (t *Table) Reopen(changed doubts.Set, now windows.Tick) {
 
 // Await makes the doubts about some windows pending, because a remedy computes them as soon as they have closed.
 func (t *Table) Await(ends windows.Span, now windows.Tick) {
+	if t.Output == nil {
+		return
+	}
+
+	// The rows of other windows can end within the first window.
+	ends.After = t.Output.Trim(windows.UpTo(ends.After)).Until
 	awaited := t.Curable().Within(ends).Where(func(e doubts.Entry) bool { return e.State == doubts.Outdated })
 
 	others := t.without(awaited)

@@ -50,9 +50,10 @@ func (r *repair) reportUnmet() {
 // findings returns what the finished piece has learned about a topic.
 func (r *repair) findings(t *topic) Findings {
 	lacking := doubts.Builder{Grid: t}
-	after := windows.Unset
+	computed := windows.Span{After: windows.Unset, Until: windows.Unset}
 	for _, out := range t.outputs {
-		after = max(after, out.endBefore(r.owned.First()))
+		computed.After = max(computed.After, out.endBefore(r.owned.First()))
+		computed.Until = max(computed.Until, out.endBefore(r.owned.End()))
 
 		for _, o := range out.obstaclesByRow() {
 			if o.kind == missingInput {
@@ -62,7 +63,7 @@ func (r *repair) findings(t *topic) Findings {
 	}
 
 	return Findings{
-		Computed: windows.Span{After: after, Until: r.owned.Last()},
+		Computed: computed,
 		Kept:     t.kept.Set(), Lacking: lacking.Set(), Marked: t.marked.Set(), Written: t.written.Set(),
 	}
 }

@@ -102,7 +102,7 @@ type Outcome struct {
 
 // Findings says what a piece has learned about the windows of one result topic. The entries have only an obstacle.
 type Findings struct {
-	// Computed has the ends that the piece has covered, from the end before its first window.
+	// Computed is the time from the end before the piece's first window to the end of its last window.
 	Computed windows.Span
 	// Kept has the rows that stay although they may be wrong, and Lacking the windows whose input is partly gone,
 	// whether or not they have rows.
