@@ -92,7 +92,7 @@ func (a applyPipeline) do(l *life) {
 	}
 	l.applyPipeline(p)
 	if l.isFaultless() && hadTable {
-		repair{Name: a.Name}.do(l)
+		remedy{Name: a.Name, Force: true}.do(l)
 	}
 }
 
@@ -147,7 +147,10 @@ func (l *life) createPipeline(name string, apply command) {
 type pipelineStatus struct {
 	Name, State string
 	Remarks     []string
+	Doubts      []doubtfulWindows
 }
+
+type doubtfulWindows struct{ Table, RowState, Pipeline, Remedy string }
 
 func (l *life) listPipelines() (list []pipelineStatus) {
 	l.ask(gemello("pipeline", "list"), &list)

@@ -9,7 +9,8 @@ import (
 	"github.com/gemello/gemello/test/lives/model"
 )
 
-// renameField renames the field as the manual says: first in the type, then in the pipelines, and then with a reread.
+// renameField renames the field as the manual says: first in the type, then in the pipelines, and then with a reread
+// and a repair.
 type renameField struct {
 	To    string        `required:"true" oneof:"energy kwh"`
 	Pause time.Duration // between the type and the pipelines, during which m1 sends a reading
@@ -46,4 +47,10 @@ func (a renameField) do(l *life) {
 		}
 	}
 	reread{}.do(l)
+
+	for _, name := range l.pipelineNames() {
+		if l.model.Pipelines[name].ReadsField() {
+			remedy{Name: name, Force: true}.do(l)
+		}
+	}
 }

@@ -21,11 +21,14 @@ func (rest) do(l *life) {
 	}
 
 	// A remedy can bring another warning to light, whose advice the owner follows too.
-	followed := map[advice]bool{}
+	followed := map[action]int{}
 	for l.followAdvice(doubts, followed) {
 		doubts = l.restAndCheck()
 	}
 	l.checkCurable(doubts)
+	if !l.isFaultless() {
+		l.acceptTheRest(doubts)
+	}
 }
 
 // hasRested reports whether the input has rested within a span.

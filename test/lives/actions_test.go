@@ -54,6 +54,8 @@ func actionKinds() []actionKind {
 		{"apply-pipeline", 5, applyPipeline{}},
 		{"delete-pipeline", 3, deletePipeline{}},
 		{"repair", 4, repair{}},
+		{"remedy", 3, remedy{}},
+		{"accept", 3, accept{}},
 		{"import", 5, importReadings{}},
 		{"undo", 2, undoImport{}},
 		{"erase", 2, erase{}},

@@ -3,7 +3,6 @@
 package lives
 
 import (
-	"slices"
 	"strings"
 	"time"
 
@@ -23,14 +22,6 @@ func waitingEditIsARemark(l *life, f *finding) bool {
 	edit, wasEdited := l.model.Last(model.Edited)
 	isRecent := wasEdited && time.Since(edit.At) < 2*longestWindow
 	return f.Rule == quiet && isRecent && strings.Contains(f.Text, "the change takes over at")
-}
-
-// A repair that runs in the middle of a rename reports the rows that it has kept. The
-// report stays for a week, although the rows have been corrected since.
-func repairReportOutlivesItsCause(l *life, f *finding) bool {
-	return f.Rule == quiet && strings.Contains(f.Text, "could not repair") && slices.ContainsFunc(l.model.Events, func(e model.Event) bool {
-		return e.Renamed && time.Since(e.At) < 7*day
-	})
 }
 
 // A query of a table that is empty, or whose old rows have expired, warns that the range begins too early.

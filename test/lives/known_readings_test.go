@@ -5,6 +5,7 @@ package lives
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/gemello/gemello/test/lives/model"
 )
@@ -36,7 +37,7 @@ func deletedMeterDoesNotWarn(l *life, f *finding) bool {
 // The next repair of a window goes back to the twins of that time.
 func lateReadingUndoesPresentTwins(p wrongRow) bool {
 	return slices.ContainsFunc(p.Events(model.Repaired), func(correction model.Event) bool {
-		return correction.Sites != nil && slices.ContainsFunc(p.Events(model.Repaired, model.InputChanged), func(e model.Event) bool {
+		return correction.Sites != nil && slices.ContainsFunc(p.Events(model.Repaired, model.Remedied, model.InputChanged), func(e model.Event) bool {
 			isLater := e.IsAfter(correction) || (e.Kind == model.InputChanged && p.mayBePending(e, correction.At))
 			return isLater && e.Sites == nil
 		})
@@ -69,10 +70,16 @@ func twinsHaveNoPast(l *life, f *finding) bool {
 	return !f.isRight() && p.neededRepair() && lacksVersions && slices.ContainsFunc(p.Readings(), hasOtherTwin)
 }
 
-// After an erasure, no repair writes an earlier row that combines devices, or an earlier row of that device, even
-// for readings that came afterwards.
-func historyDeleteFreezesAllSites(p wrongRow) bool {
-	hasErased := slices.ContainsFunc(p.Readings(), func(r model.Reading) bool { return r.Erased })
-	isFrozen := slices.ContainsFunc(p.Events(model.Erased), func(e model.Event) bool { return p.Concerns(e.Device) })
-	return isFrozen && (hasErased || p.neededRepair())
+// An erasure counts as the loss of all earlier readings of its device. So no repair completes an earlier row of that
+// device, or one that combines devices, even if the row has had none of those readings.
+func historyDeleteFreezesAllSites(_ *life, f *finding) bool {
+	if f.Rule != curable || f.row == nil {
+		return false
+	}
+
+	// A lost reading may have been stamped this far ahead of its arrival.
+	const early = 5 * time.Minute
+	return slices.ContainsFunc(f.row.Hub.Events, func(e model.Event) bool {
+		return e.Kind == model.Erased && f.row.Concerns(e.Device) && f.row.Pipeline.Input(f.row.Window).From.Before(e.At.Add(early))
+	})
 }

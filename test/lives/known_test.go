@@ -27,40 +27,18 @@ func knownFaults() []knownFault {
 		{"deleted-meter-keeps-wrong-scale", deletedMeterKeepsWrongScale},
 		{"deleted-meter-does-not-warn", deletedMeterDoesNotWarn},
 
-		// A table does not know that its rows are outdated.
-		{"rows-await-a-reread", silent(rowsAwaitAReread)},
-		{"rename-leaves-empty-rows", silent(renameLeavesEmptyRows)},
-		{"old-field-name-freezes-rows", kept(oldFieldNameFreezesRows)},
-		{"repair-before-reread-is-forgotten", silent(repairBeforeRereadIsForgotten)},
-		{"recreation-drops-repairs", silent(recreationDropsRepairs)},
-		{"recreated-row-stays-incomplete", recreatedRowStaysIncomplete},
-		{"edited-query-mixes-rows", silent(editedQueryMixesRows)},
-		{"change-beyond-repair-is-forgotten", silent(changeBeyondRepairIsForgotten)},
-		{"recreated-reader-lacks-rows", silent(recreatedReaderLacksRows)},
-		{"kept-rows-lose-their-warning", silent(keptRowsLoseTheirWarning)},
-
 		// Tags have no dates, and an erasure has no bounds.
 		{"late-reading-undoes-present-twins", silent(lateReadingUndoesPresentTwins)},
 		{"twins-have-no-past", twinsHaveNoPast},
-		{"history-delete-freezes-all-sites", kept(historyDeleteFreezesAllSites)},
+		{"history-delete-freezes-all-sites", historyDeleteFreezesAllSites},
 
-		// A backup has no results, and a table does not know what a restore or retention has taken.
-		{"restore-loses-results", silent(restoreLosesResults)},
-		{"long-outage-loses-rows", silent(longOutageLosesRows)},
-		{"later-gap-freezes-repaired-rows", silent(laterGapFreezesRepairedRows)},
-		{"repair-keeps-restored-short-row", kept(repairKeepsRestoredShortRow)},
-		{"restore-early-repair-ignored", silent(restoreEarlyRepairIgnored)},
-		{"restore-refill-forgotten", silent(restoreRefillForgotten)},
-		{"restored-chain-blames-all-devices", restoredChainBlamesAllDevices},
-		{"second-restore-empties-chain", silent(secondRestoreEmptiesChain)},
-		{"restored-rows-stay-incomplete", restoredRowsStayIncomplete},
+		// A backup is not exact.
 		{"backup-has-old-alarm-timers", backupHasOldAlarmTimers},
 
 		// Warnings that nobody can act on.
 		{"silence-is-a-remark", counterRemark("because of a gap")},
 		{"counter-restart-is-a-remark", counterRemark("counted as a restart from zero")},
 		{"waiting-edit-is-a-remark", waitingEditIsARemark},
-		{"repair-report-outlives-its-cause", repairReportOutlivesItsCause},
 		{"table-warns-of-its-beginning", tableWarnsOfItsBeginning},
 	}
 }
@@ -88,25 +66,9 @@ func silent(condition func(wrongRow) bool) func(*life, *finding) bool {
 	}
 }
 
-// kept limits a condition to wrong rows that a repair keeps. Such a row is silent, or its warning has no cure.
-func kept(condition func(wrongRow) bool) func(*life, *finding) bool {
-	return func(l *life, f *finding) bool {
-		return l.rowMeets(f, condition) && !f.isRight()
-	}
-}
-
 // rowMeets reports whether the finding is about a row that meets the condition.
 func (l *life) rowMeets(f *finding, condition func(wrongRow) bool) bool {
 	return f.row != nil && condition(wrongRow{Past: *f.row, got: f.got, want: f.want, hasRested: l.hasRested})
-}
-
-// isShort reports whether the row is missing, or lacks readings.
-func (p wrongRow) isShort() bool {
-	// A counter's first step can lack the reading of an earlier window.
-	if len(p.got) == 1 && len(p.want) == 1 {
-		return p.got[0].Count < p.want[0].Count || (p.Pipeline.Name == model.Used && p.got[0].Count == p.want[0].Count)
-	}
-	return len(p.got) == 0
 }
 
 // hasChanged reports whether the row's input or meaning has changed since its window began.

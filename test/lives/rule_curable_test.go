@@ -4,6 +4,7 @@ package lives
 
 import (
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -15,8 +16,34 @@ func (l *life) checkCurable(left []doubt) {
 			continue
 		}
 
+		// The row is right, but only the owner can say so.
+		if d.row != nil && d.isRight() && d.row.MayLackLateReadings() {
+			continue
+		}
+
 		d.Rule = curable
 		d.Text = fmt.Sprintf("after the advised commands, %s; its query still warns with %v", d.Text, d.codes)
 		l.find(d.finding)
+	}
+}
+
+// acceptTheRest accepts the rows that no command could compute, and checks that this ends all of their warnings.
+func (l *life) acceptTheRest(left []doubt) {
+	isOfRow := func(d doubt) bool { return d.row != nil }
+	if !slices.ContainsFunc(left, isOfRow) {
+		return
+	}
+
+	for _, name := range l.pipelineNames() {
+		accept{Name: name}.do(l)
+	}
+	accepted := time.Now()
+
+	for _, d := range l.restAndCheck() {
+		if isOfRow(d) && d.row.Window.To.Before(accepted) {
+			d.Rule, d.row = curable, nil // no known fault excuses this
+			d.Text = fmt.Sprintf("after --accept, %s; its query still warns with %v", d.Text, d.codes)
+			l.find(d.finding)
+		}
 	}
 }

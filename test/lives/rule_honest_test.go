@@ -18,6 +18,7 @@ type resultRow struct {
 	Began, Ended   time.Time
 	N              int
 	V              *int
+	State          string // only in the answers of SQL
 }
 
 func (r resultRow) key() model.Key {
@@ -60,7 +61,7 @@ type tableAnswer struct {
 
 // queryTable returns the rows of the windows that end in a span.
 func (l *life) queryTable(name string, ends model.Span, where string) (answer tableAnswer) {
-	l.query("SELECT * FROM "+name+where, ends, &answer)
+	l.query("SELECT *, $state AS state FROM "+name+where, ends, &answer)
 	return answer
 }
 
@@ -80,9 +81,10 @@ func (l *life) readableSpan(name string, restedFrom time.Time) model.Span {
 func (l *life) checkTable(name string, restedFrom time.Time) (doubts []doubt) {
 	span := l.readableSpan(name, restedFrom)
 	answer := l.queryTable(name, span, "")
-	got, want := tableOf(answer.Rows), table{}
-	for key, totals := range l.model.Rows(name) {
-		want[key] = []model.Totals{totals}
+	got, want := tableOf(answer.Rows), l.wantedTable(name)
+	states := map[model.Key]string{}
+	for _, r := range answer.Rows {
+		states[r.key()] = r.State
 	}
 
 	for _, key := range keysOf(got, want) {
@@ -99,6 +101,7 @@ func (l *life) checkTable(name string, restedFrom time.Time) (doubts []doubt) {
 		if len(codes) > 0 {
 			doubts = append(doubts, doubt{f, codes})
 		}
+		l.checkDoubt(f, codes, states[key])
 
 		switch {
 		case f.isRight():
@@ -115,6 +118,31 @@ func (l *life) checkTable(name string, restedFrom time.Time) (doubts []doubt) {
 	return doubts
 }
 
+func (l *life) wantedTable(name string) table {
+	want := table{}
+	for key, totals := range l.model.Rows(name) {
+		want[key] = []model.Totals{totals}
+	}
+	return want
+}
+
+// checkDoubt checks that the column $state agrees with the warnings about a row, and that they have a cause. Marking
+// every row would keep the rule Honest too. state is empty for a missing row.
+func (l *life) checkDoubt(f finding, codes []string, state string) {
+	warns := len(codes) > 0
+	switch {
+	case state != "" && warns != (state != "final"):
+		f.Text = fmt.Sprintf("%s has the state %s for %s, and its query warns with %v", f.Table, state, f.row.Key, codes)
+	case warns && !f.row.MayBeDoubted() && !(wrongRow{Past: *f.row}).beganEarlier():
+		f.Text = fmt.Sprintf("nothing has happened to %s of %s, but its query warns with %v", f.row.Key, f.Table, codes)
+	default:
+		return
+	}
+
+	f.row = nil // no known fault excuses this
+	l.find(f)
+}
+
 func idsOf(readings []model.Reading) (ids []string) {
 	for _, r := range readings {
 		ids = append(ids, r.ID)
@@ -124,11 +152,11 @@ func idsOf(readings []model.Reading) (ids []string) {
 
 // isRight reports whether the row of a finding is as the rules allow.
 func (f *finding) isRight() bool {
-	return slices.Equal(f.got, f.want) || (len(f.got) == 1 && f.row.MayStay(f.got[0]))
+	return slices.Equal(f.got, f.want) || (len(f.got) == 1 && f.row.MayStay(f.got[0])) || f.row.IsAccepted(f.got)
 }
 
-// codesAbout returns the codes of a query's warnings that concern one row. A warning does so if the query of that
-// row alone has the warning too. So a warning about one window never excuses another.
+// codesAbout returns the codes of a query's warnings that concern one row. Those are the warnings of the query of
+// that row alone, if the query of all rows warns too. So a warning about one window never excuses another.
 func (l *life) codesAbout(name string, key model.Key, all tableAnswer) []string {
 	codes := doubtCodes(all.Warnings)
 	if len(codes) == 0 {
@@ -137,5 +165,5 @@ func (l *life) codesAbout(name string, key model.Key, all tableAnswer) []string 
 
 	onlyThisEnd := model.Span{From: key.Window.To.Add(-time.Second), To: key.Window.To.Add(time.Second)}
 	alone := l.queryTable(name, onlyThisEnd, fmt.Sprintf(" WHERE %s = '%s'", groupColumn(name), key.Group))
-	return common(codes, doubtCodes(alone.Warnings))
+	return doubtCodes(alone.Warnings)
 }

@@ -4,6 +4,7 @@ package lives
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -31,7 +32,9 @@ func (l *life) checkQuiet() {
 	}
 	for _, name := range l.pipelineNames() {
 		for _, w := range l.queryTable(name, l.readableSpan(name, time.Now()), "").Warnings {
-			complain(name, "a query of "+name, w.Code+": "+w.Message)
+			if isTrue := w.Code == "pendingRows" && l.hasRowsOfOldWindows(name); !isTrue {
+				complain(name, "a query of "+name, w.Code+": "+w.Message)
+			}
 		}
 	}
 
@@ -40,7 +43,8 @@ func (l *life) checkQuiet() {
 			complain(p.Name, "pipeline list", p.Name+" is "+p.State)
 		}
 		for _, remark := range p.Remarks {
-			if !strings.HasPrefix(remark, "note:") {
+			isTrue := strings.Contains(remark, "await a repair") && l.hasRowsOfOldWindows(p.Name)
+			if !strings.HasPrefix(remark, "note:") && !isTrue {
 				complain(p.Name, "pipeline list", remark)
 			}
 		}
@@ -57,4 +61,13 @@ func (l *life) checkQuiet() {
 			complain("status", "status", fmt.Sprintf("%s is %s: %s", c.Name, c.State, c.Cause))
 		}
 	}
+}
+
+// hasRowsOfOldWindows reports whether a chain may still have rows from before a change of the window, because the
+// window that replaces them is open. Those rows are wrong, so Honest demands a warning.
+func (l *life) hasRowsOfOldWindows(name string) bool {
+	return slices.ContainsFunc(l.model.Events, func(e model.Event) bool {
+		isOfChain := e.Table == name || e.Table == l.model.Pipelines[name].Writer()
+		return e.Kind == model.Edited && isOfChain && e.Span.To.After(e.At) && time.Since(e.Span.To) < restTime
+	})
 }

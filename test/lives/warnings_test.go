@@ -4,8 +4,6 @@ package lives
 
 import (
 	"slices"
-
-	"github.com/gemello/gemello/test/lives/model"
 )
 
 // readingsTable is the table of the devices' messages.
@@ -23,26 +21,37 @@ type meaning struct {
 
 // meanings has the codes that put rows in doubt. No other warning excuses a wrong row.
 func meanings() map[string]meaning {
+	doubtful := meaning{coversWrong: true, coversMissing: true, remedy: listedRemedies}
 	return map[string]meaning{
-		"incompleteRows": {coversWrong: true, remedy: repairChain},
-		"readOtherwise":  {coversWrong: true, remedy: rereadAll},
+		"pendingRows":    doubtful,
+		"outdatedRows":   doubtful,
+		"incompleteRows": doubtful,
+		"readOtherwise":  {coversWrong: true, remedy: func(*life, string) []action { return []action{reread{}} }},
 	}
 }
 
-// rereadAll runs a reread, which the hub refuses until the pipelines read the present field.
-func rereadAll(l *life, _ string) (actions []action) {
-	for _, name := range l.readersOfOldField() {
-		actions = append(actions, applyPipeline{Name: name, Field: l.model.Type.Field})
+// listedRemedies returns the commands that the pipeline's status names for a table, apart from --accept. A reread
+// comes first, and a writer before its reader.
+func listedRemedies(l *life, table string) (actions []action) {
+	var doubts []doubtfulWindows
+	for _, p := range l.listPipelines() {
+		doubts = append(doubts, slices.DeleteFunc(p.Doubts, func(d doubtfulWindows) bool { return d.Table != table })...)
 	}
-	return append(actions, reread{})
-}
+	if len(doubts) == 0 { // only the labels of the rows say that they are incomplete
+		return []action{remedy{Name: table}}
+	}
 
-// repairChain repairs a table, after the table from which it is computed.
-func repairChain(l *life, table string) []action {
-	if writer := (model.Pipeline{Name: table}).Writer(); writer != "" {
-		return append(repairChain(l, writer), repair{Name: table})
+	if slices.ContainsFunc(doubts, func(d doubtfulWindows) bool { return d.Remedy == "reread" }) {
+		actions = append(actions, reread{})
 	}
-	return []action{repair{Name: table}}
+	for _, name := range l.pipelineNames() {
+		for _, d := range doubts {
+			if d.Pipeline == name && d.Remedy != "reread" && d.Remedy != "accept" {
+				actions = append(actions, remedy{Name: name, Force: d.Remedy == "force"})
+			}
+		}
+	}
+	return actions
 }
 
 // doubtCodes returns the codes among some warnings that put rows in doubt.
@@ -72,18 +81,25 @@ type doubt struct {
 	codes []string
 }
 
-// advice is the remedy of one code for one table.
-type advice struct{ code, table string }
+// followAdvice runs the advised commands that the owner has run less than twice, and reports whether there were any.
+// One command can bring a doubt to light that needs an earlier command again.
+func (l *life) followAdvice(doubts []doubt, followed map[action]int) bool {
+	type subject struct{ code, table string }
+	asked := map[subject]bool{}
 
-// followAdvice runs the commands of the advice that the owner has not followed yet, and reports whether there
-// was any.
-func (l *life) followAdvice(doubts []doubt, followed map[advice]bool) bool {
 	var commands []action
 	for _, d := range doubts {
 		for _, code := range d.codes {
-			if a := (advice{code, d.Table}); !followed[a] {
-				followed[a] = true
-				commands = append(commands, meanings()[code].remedy(l, d.Table)...)
+			if asked[subject{code, d.Table}] {
+				continue
+			}
+			asked[subject{code, d.Table}] = true
+
+			for _, c := range meanings()[code].remedy(l, d.Table) {
+				if followed[c] < 2 && !slices.Contains(commands, c) {
+					followed[c]++
+					commands = append(commands, c)
+				}
 			}
 		}
 	}
@@ -92,10 +108,8 @@ func (l *life) followAdvice(doubts []doubt, followed map[advice]bool) bool {
 	}
 
 	l.note("the owner follows the advice")
-	for i, c := range commands {
-		if !slices.Contains(commands[:i], c) {
-			c.do(l)
-		}
+	for _, c := range commands {
+		c.do(l)
 	}
 	return true
 }

@@ -62,7 +62,7 @@ func (e *commandError) Error() string {
 
 // isRefusal reports whether the hub has rejected the command, so that repeating it is useless.
 func (e *commandError) isRefusal() bool {
-	refusals := regexp.MustCompile(`\((\w*NotFound|\w*Invalid\w*|\w*AlreadyExists)\)|which the reread would remove`)
+	refusals := regexp.MustCompile(`\((\w*NotFound|\w*Invalid\w*|\w*AlreadyExists)\)|because they would lose values`)
 	return e.exitCode == cli.ExitUsage || refusals.MatchString(e.stderr)
 }
 

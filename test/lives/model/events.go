@@ -17,6 +17,8 @@ const (
 	Edited                   // the definition of Table has changed
 	Recreated                // the pipeline of Table was deleted during Gap
 	Repaired                 // the owner has asked for a repair of Table
+	Remedied                 // the owner has asked for a repair of the doubtful windows of Table
+	Accepted                 // the owner has accepted the doubtful rows of Table
 	Erased                   // the history of Device was deleted
 	InputLost                // a log has deleted records that arrived during Gap, and that the hub may not have read
 	Restored                 // the hub was restored, and may lack what arrived during Gap
@@ -30,12 +32,13 @@ type Event struct {
 	Table  string // empty: all tables
 	Device string // empty: all devices
 
-	Renamed  bool                      // of InputChanged: a reread has given the reading another field
-	Gap      Span                      // of Recreated, InputLost and Restored
-	BackedUp time.Time                 // of Restored
-	Before   Pipeline                  // of Edited
-	Sites    map[string]string         // of Repaired with the present twins, by device
-	Rows     map[string]map[Key]Totals // of Erased: the tables at that moment
+	Batch    bool                        // of InputChanged: the owner has changed the reading, and not its device
+	Gap      Span                        // of Recreated, InputLost and Restored
+	BackedUp time.Time                   // of Restored
+	Before   Pipeline                    // of Edited
+	Sites    map[string]string           // of Repaired with the present twins, by device
+	Rows     map[string]map[Key]Totals   // of Erased and Accepted: the right tables at that moment
+	Kept     map[string]map[Key][]Totals // of Accepted: the rows that differed from those, or were missing
 
 	number int // the index in Hub.Events
 }

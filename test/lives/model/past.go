@@ -54,9 +54,9 @@ func (p Past) isPromised() bool {
 		return true
 	}
 
-	// Without repair, only a request makes a window right again once anything has touched it.
+	// Without repair, only a request makes a window right again once anything but a loss has touched it.
 	return !slices.ContainsFunc(p.Events(), func(e Event) bool {
-		isTouch := e.Kind != Repaired && e.Kind != Reread
+		isTouch := !slices.Contains([]Kind{Repaired, Remedied, Accepted, Reread, Restored, InputLost}, e.Kind)
 		return isTouch && !p.IsRepairedAfter(e)
 	})
 }
@@ -145,6 +145,80 @@ func (p Past) MayStay(t Totals) bool {
 		unerased.Readings[i].Erased = false
 	}
 	return unerased.Rows(p.Pipeline.Name)[p.Key] == t
+}
+
+// IsAccepted reports whether the owner has agreed to a row as it is. That holds until the right row changes.
+func (p Past) IsAccepted(got []Totals) bool {
+	accepts := p.Events(Accepted)
+	if len(accepts) == 0 {
+		return false
+	}
+
+	name := p.Pipeline.Name
+	right, exists := p.Rows(name)[p.Key]
+	return slices.ContainsFunc(accepts, func(e Event) bool {
+		kept, wasKept := e.Kept[name][p.Key]
+		then, existed := e.Rows[name][p.Key]
+		isErased := slices.ContainsFunc(p.Events(Erased), func(erasure Event) bool { return erasure.IsAfter(e) && p.Concerns(erasure.Device) })
+		isUnchanged := (right == then && exists == existed) || isErased
+		return (wasKept && isUnchanged && slices.Equal(got, kept)) || p.wasOpenAt(e) || p.readsKeptRow(e)
+	})
+}
+
+// wasOpenAt reports whether an accept has covered the window before its row was written.
+func (p Past) wasOpenAt(accept Event) bool {
+	const closesWithin = 2 * time.Minute
+
+	wasOpen := p.Window.To.After(accept.At.Add(-closesWithin))
+	return wasOpen && slices.ContainsFunc(p.Events(Edited, TypeEdited, Recreated), accept.IsAfter)
+}
+
+// readsKeptRow reports whether the row depends on a wrong or missing row of its writer, which an accept has kept.
+func (p Past) readsKeptRow(accept Event) bool {
+	for key := range accept.Kept[p.Pipeline.Writer()] {
+		if key.Group == p.Group && p.Window.Has(key.Window.To) {
+			return true
+		}
+	}
+	return false
+}
+
+// MayBeDoubted reports whether anything has happened that can have changed the row, or lost some of its input.
+func (p Past) MayBeDoubted() bool {
+	if len(p.Events(TypeEdited, Edited, Recreated, Erased, InputLost, Restored)) > 0 || p.HadExpiredAt(p.newestEvent()) {
+		return true
+	}
+
+	// The readings of an import or a reread are announced together, with the windows between them.
+	return slices.ContainsFunc(p.Hub.Events, func(e Event) bool {
+		reaches := e.Span
+		for _, other := range p.Hub.Events {
+			if other.Kind == e.Kind && other.Device == e.Device && other.At.Equal(e.At) && e.Batch {
+				reaches.To = later(reaches.To, other.Span.To)
+			}
+		}
+		return e.Kind == InputChanged && p.Concerns(e.Device) && reaches.Overlaps(p.Pipeline.Input(p.Window))
+	})
+}
+
+func (h *Hub) newestEvent() time.Time {
+	if len(h.Events) == 0 {
+		return time.Time{}
+	}
+	return h.Events[len(h.Events)-1].At
+}
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}
+
+// MayLackLateReadings reports whether a restore may have taken a late reading for the row. No hub can tell.
+func (p Past) MayLackLateReadings() bool {
+	hasGap := func(e Event) bool { return !e.Gap.IsEmpty() }
+	return slices.ContainsFunc(p.Events(Restored), hasGap)
 }
 
 // MayBeStale reports whether some earlier definitions can have given the row these totals, or no row if there

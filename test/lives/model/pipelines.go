@@ -105,3 +105,20 @@ func (h *Hub) Repair(name string, windows Span, presentTwins bool, now time.Time
 	}
 	h.add(e)
 }
+
+// Remedy notes that the owner has asked to repair the doubtful windows of a pipeline.
+func (h *Hub) Remedy(name string, now time.Time) {
+	h.add(Event{Kind: Remedied, At: now, Span: Span{To: now}, Table: name})
+}
+
+// Accept notes that the owner keeps some wrong or missing rows, of a pipeline and of its reader.
+func (h *Hub) Accept(name string, kept map[string]map[Key][]Totals, now time.Time) {
+	rows := map[string]map[Key]Totals{}
+	for table := range kept {
+		rows[table] = h.Rows(table)
+	}
+
+	// The query before an edit may still have to write its last window.
+	const longestWindow = 3 * Day
+	h.add(Event{Kind: Accepted, At: now, Span: Span{To: now.Add(longestWindow)}, Table: name, Rows: rows, Kept: kept})
+}

@@ -141,7 +141,7 @@ func (h *Hub) Deliver(r Reading) {
 	h.Readings = append(h.Readings, r)
 
 	if r.IsLate() {
-		h.add(Event{Kind: InputChanged, At: r.Delivered, Span: Instant(r.Stored.Time), Device: r.Device})
+		h.add(Event{Kind: InputChanged, At: r.Delivered, Span: Instant(r.Stored.Time), Device: r.Device, Batch: r.Import != ""})
 	}
 	if r.IsLate() && r.Import == "" {
 		around := Span{r.Delivered.Add(-time.Minute), r.Delivered.Add(time.Minute)}
@@ -190,7 +190,7 @@ func (h *Hub) Reread(now time.Time) {
 
 		h.Readings[i].Stored = h.Due(r)
 		for _, t := range []time.Time{r.Stored.Time, h.Due(r).Time} {
-			h.add(Event{Kind: InputChanged, At: now, Span: Instant(t), Device: r.Device, Renamed: r.Stored.Field != h.Type.Field})
+			h.add(Event{Kind: InputChanged, At: now, Span: Instant(t), Device: r.Device, Batch: true})
 		}
 	}
 	h.add(Event{Kind: Reread, At: now, Span: Span{To: now}})
@@ -200,7 +200,7 @@ func (h *Hub) Reread(now time.Time) {
 func (h *Hub) Undo(id string, now time.Time) {
 	for _, r := range h.Readings {
 		if r.Import == id {
-			h.add(Event{Kind: InputChanged, At: now, Span: Instant(r.Measured), Device: r.Device})
+			h.add(Event{Kind: InputChanged, At: now, Span: Instant(r.Measured), Device: r.Device, Batch: true})
 		}
 	}
 	h.Readings = slices.DeleteFunc(h.Readings, func(r Reading) bool { return r.Import == id })
