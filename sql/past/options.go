@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql/execution"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/doubts"
 )
 
 // The defaults of Options.MaxMemory and Options.MaxDisk.
@@ -96,6 +97,9 @@ type Stats struct {
 	SpilledBytes int64 // the greatest size of the scratch file
 	Truncated    bool  // Options.Limit has cut off rows
 	ByWindow     bool  // the range has selected the rows of a topic by their windows
+
+	// Doubts has the periods of the doubtful windows about which the query has warned.
+	Doubts []doubts.Period
 }
 
 // MemoryError reports that a query needs more memory than it may use.

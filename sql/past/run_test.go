@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"maps"
 	"os"
+	"reflect"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -47,7 +48,7 @@ func TestPayloadsAreReadAsPipelinesReadThem(t *testing.T) {
 		rows = append(rows, message("d", int64(i), body))
 	}
 	got := runQuery(t, "SELECT CAST(v AS bigint) AS v FROM devices", Options{Reader: readerOf(rows, 3)})
-	if got.text() != `{"v":1} {"v":2} {"v":3} {"v":4} {"v":5} {"v":6}` || got.stats != (Stats{Records: 8, Rows: 6, BadRecords: 5}) || len(got.warnings) != 2 {
+	if got.text() != `{"v":1} {"v":2} {"v":3} {"v":4} {"v":5} {"v":6}` || !reflect.DeepEqual(got.stats, Stats{Records: 8, Rows: 6, BadRecords: 5}) || len(got.warnings) != 2 {
 		t.Fatalf("%+v", got)
 	}
 	for i, want := range []string{`4 records could not be read, most often from "d" (example from "d" at 2026-01-01T00:00:0`, "use TRY_CAST"} {

@@ -38,6 +38,8 @@ func (r *run) open(source string, f history.Filter, measured windows.Span) (s *h
 	if err != nil {
 		return nil, false, err
 	}
+	r.stats.Doubts = append(r.stats.Doubts, t.Doubts.Periods(t.Reported)...)
+
 	byWindow = t.Labeled && !o.Windows.IsZero()
 	if byWindow && r.o.replay == nil && (r.dayEndsAt(r.o.From, source, o) || r.dayEndsAt(r.o.To, source, o)) {
 		r.warn(warning.Coded{Code: QueryWarning, Message: newest.EdgeWarning(source).Message + ", or select by a column with the window's start"})

@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql/past"
+	"github.com/gemello/gemello/windows/doubts"
 )
 
 // Hub is the name of the hub.
@@ -24,6 +25,8 @@ type Past struct {
 	pastsql.Service // nil; dashboards use only the methods below
 	// Queries and Records count the runs and what they have read.
 	Queries, Records atomic.Int64
+	// Doubts applies to every topic. Change it only while no query runs.
+	Doubts doubts.Table
 
 	elapsed atomic.Int64
 	mu      sync.Mutex // guards sources
@@ -114,7 +117,7 @@ func (p place) Open(_ context.Context, source string, f history.Filter) (*histor
 			matching.batch.Append(&rows[i])
 		}
 	}
-	s := &history.Snapshot{Close: func() {}}
+	s := &history.Snapshot{Close: func() {}, Doubts: p.past.Doubts}
 	if matching.batch.Len > 0 {
 		s.Parts = []history.Part{matching}
 	}

@@ -220,6 +220,7 @@ func (j *Job) runRows(ctx context.Context, place pastsql.Place, q *past.Query, r
 	if err != nil {
 		return results.Outcome{}, err
 	}
+	n.Doubts = stats.Doubts
 	return c.finish(n, stats.Truncated), nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/internal/warning"
+	"github.com/gemello/gemello/windows/doubts"
 )
 
 // maxWarnings limits the warnings of a query. Those about a cut are always added.
@@ -15,6 +16,7 @@ const maxWarnings = 10
 type notes struct {
 	Truncated bool            `json:"truncated,omitempty"`
 	Warnings  []warning.Coded `json:"warnings,omitempty"`
+	Doubts    []doubts.Period `json:"doubts,omitempty"`
 	Received  time.Time       `json:"received,omitzero"` // the time of the oldest latest value behind the first row
 }
 

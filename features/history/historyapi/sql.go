@@ -23,6 +23,7 @@ import (
 	"github.com/gemello/gemello/sql/payload/protoschema"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/sql/syntax"
+	"github.com/gemello/gemello/windows/doubts"
 )
 
 // maxSQLBody has room for the longest query and decoder, even if a client escapes each of their bytes.
@@ -43,6 +44,8 @@ type Summary struct {
 	RowsScanned   int64    `json:"rowsScanned"`
 	ElapsedMs     int64    `json:"elapsedMs"`
 	CanBePipeline bool     `json:"canBePipeline"`
+
+	Doubts []doubts.Period `json:"doubts,omitempty"`
 }
 
 // sqlRequest is the body of a request.
@@ -210,7 +213,7 @@ func (h *handler) execute(ctx context.Context, run *sqlRun, w *export.Response) 
 	summary := Summary{
 		Columns: out.names.list, From: string(pastsql.AppendTime(nil, run.FromMillis())), To: string(pastsql.AppendTime(nil, run.ToMillis())),
 		Truncated: stats.Truncated, RowsScanned: stats.Records, ElapsedMs: max(h.Now().Sub(began).Milliseconds(), 0), CanBePipeline: run.query.IsPipeline,
-		ByWindow: stats.ByWindow,
+		ByWindow: stats.ByWindow, Doubts: stats.Doubts,
 	}
 	if run.Measured {
 		summary.By = pastsql.ByMeasured
