@@ -84,6 +84,7 @@ type AdminOptions struct {
 	References     pipelineapi.References
 	Topics         Topics
 	Exports        export.Exporter
+	Doubts         Doubts // nil if no table has doubtful windows
 	Health         Health
 	Status         NodeStatus
 	Cluster        Cluster

@@ -12,8 +12,15 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/sinks/rows"
+	"github.com/gemello/gemello/windows/doubts"
 	"github.com/gemello/gemello/windows/rowid/newest"
 )
+
+// Doubts knows the doubtful windows of result tables.
+type Doubts interface {
+	// DoubtsOf returns those of a topic, as far as the user may see them.
+	DoubtsOf(ctx context.Context, user users.User, topic string) (doubts.Table, error)
+}
 
 func (a *Admin) seriesRoutes() []rest.Route {
 	return []rest.Route{{Method: "GET", Path: "topics/{topic}/series", Name: "topic_series", Right: users.ReadTopics, Group: rest.NoDevices, Missing: a.o.Topics == nil, Handle: a.topicSeries}}
@@ -43,6 +50,12 @@ func (a *Admin) topicSeries(ctx context.Context, c *rest.Call) error {
 	if err := a.o.Topics.Find(ctx, request.Topic); err != nil {
 		return err
 	}
+
+	q.Doubts, err = a.doubtsOf(ctx, c.User, request.Topic)
+	if err != nil {
+		return err
+	}
+
 	var record series.Record
 	result, err := series.Reduce(q, request.Topic, func(share func() float64, visit func(*series.Record) error) error {
 		request.Progress = func(p TailProgress) error {
@@ -64,4 +77,13 @@ func (a *Admin) topicSeries(ctx context.Context, c *rest.Call) error {
 		return err
 	}
 	return c.Reply(http.StatusOK, rest.Marshal(result))
+}
+
+// doubtsOf returns the doubtful windows of a topic. Call it before reading the rows, because a repair ends a
+// doubt together with writing the row.
+func (a *Admin) doubtsOf(ctx context.Context, user users.User, topic string) (doubts.Table, error) {
+	if a.o.Doubts == nil {
+		return doubts.Table{}, nil
+	}
+	return a.o.Doubts.DoubtsOf(ctx, user, topic)
 }

@@ -56,6 +56,7 @@ type nodeServers struct {
 	bridges  *bridges.Bridges
 
 	pipelines pipelineadmin.Pipelines
+	doubts    api.Doubts
 	groups    *groups.Finder
 	groupTags *groups.Tags
 
@@ -96,6 +97,7 @@ func (n *nodeServers) serve(ctx context.Context) error {
 		n.groupTags.Add(h.TagReaders, h.TagWriters)
 	}
 	n.pipelines = pipelineadmin.Pipelines{Node: n.node, Repairs: n.features.repairs(), Past: parts.Past, Rewriter: parts.Rewriter, Gateway: parts.IsGateway()}
+	n.doubts = parts.Past
 	n.node.Catalog.SetSourceRetention(n.pipelines.SourceRetention)
 	n.pipelines.LogRetention(ctx, n.Env.Logger, n.cfg.Pipelines)
 	n.node.SetPatchCheck(n.groupTags.StepCheck(n.Env.Clock.Now))

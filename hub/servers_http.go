@@ -90,6 +90,7 @@ func (n *nodeServers) admin(ctx context.Context, filters *ipFilters, health api.
 		Routing:    routeadmin.Routing{Node: n.node, Log: n.log, Hub: n.cfg.Hub, Sealer: n.sealer, Private: n.cfg.Routing.PrivateWebhooks},
 		Topics:     n.settledTopics(),
 		Exports:    n.exporter(),
+		Doubts:     n.doubts,
 		AlarmTopic: func() string { name, _ := n.node.SharedSettings().AlarmTopic(); return name },
 		AuditTopic: eventlog.HubTopic(n.cfg.Hub, eventlog.TopicDeviceLog),
 		Policies:   n.policies, PolicyStore: n.policies, IPFilters: filters, Files: filesAdapter{n}, Sealer: n.sealer, Figures: n.figures, Refusals: n.refusals, Peers: n.node,

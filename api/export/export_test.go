@@ -17,6 +17,8 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/share"
+	"github.com/gemello/gemello/internal/users"
+	"github.com/gemello/gemello/windows/doubts"
 )
 
 type exporterFunc func(context.Context, Request, io.Writer) (int64, error)
@@ -30,6 +32,7 @@ func (f exporterFunc) Export(ctx context.Context, r Request, w io.Writer) (int64
 func serve(t *testing.T, stop context.Context, export exporterFunc) func(query, accept string) *http.Response {
 	route := Routes(Options{
 		Exporter: export, Logger: slog.New(slog.DiscardHandler), Now: time.Now,
+		Doubts:     func(context.Context, users.User, string) (doubts.Table, error) { return doubts.Table{}, nil },
 		TakeFilter: func(context.Context, string) (*share.Lease, error) { return nil, nil },
 		Endless:    func(*rest.Call) (context.Context, context.CancelFunc) { return context.WithCancel(stop) },
 	})[0]

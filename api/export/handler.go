@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/sinks/encode"
+	"github.com/gemello/gemello/windows/doubts"
 )
 
 // maxExports bounds the exports of a node, each of which may hold a Parquet row group.
@@ -44,6 +45,7 @@ type Request struct {
 	Device   string // with Devices: the only device to export; "" selects all
 	// Newest leaves out the rows that are replaced or withdrawn. The rows of windows then go by their window's time.
 	Newest bool
+	Doubts doubts.Table        // of the topic
 	Warn   func(warning.Coded) // may be nil
 	// MayReadDevices says that the user may read telemetry. A topic pattern that matches Devices is not enough.
 	MayReadDevices bool
@@ -55,6 +57,8 @@ type Request struct {
 // returns 501.
 type Options struct {
 	Exporter Exporter
+	// Doubts returns the doubtful windows of a topic, as far as the user may see them.
+	Doubts func(ctx context.Context, user users.User, topic string) (doubts.Table, error)
 	// Endless returns a context that ends when the client has left or the node stops.
 	Endless func(*rest.Call) (context.Context, context.CancelFunc)
 	// TakeFilter takes the memory for a filter condition, which may be empty.
@@ -95,6 +99,12 @@ func (h *handler) export(ctx context.Context, c *rest.Call) error {
 		return err
 	}
 	defer filter.Release()
+
+	r.Doubts, err = h.Doubts(ctx, c.User, r.Topic)
+	if err != nil {
+		return err
+	}
+
 	ctx, cancel := h.Endless(c)
 	defer cancel()
 	d := Download{ContentType: r.Format.ContentType(), Filename: r.Topic + "." + string(r.Format), Now: h.Now, Logger: h.Logger.With("topic", r.Topic)}

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"github.com/gemello/gemello/windows/doubts"
 )
 
 // Limits of a query and of its result.
@@ -44,6 +46,8 @@ type Query struct {
 	Rows     int      // maximum number of rows
 	// AllVersions counts the rows that are replaced or withdrawn too, and ignores the times of windows.
 	AllVersions bool
+	// Doubts has the doubtful windows of the topic. It is no parameter of the request.
+	Doubts doubts.Table
 }
 
 // ParseQuery reads a query from the parameters of a request.

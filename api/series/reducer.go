@@ -10,6 +10,7 @@ import (
 
 	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/sinks/rows"
+	"github.com/gemello/gemello/windows/doubts"
 	"github.com/gemello/gemello/windows/rowid/newest"
 )
 
@@ -39,6 +40,7 @@ type Result struct {
 
 	Replaced int64           `json:"replaced"` // rows in the range that were left out, because they are replaced or withdrawn
 	Warnings []warning.Coded `json:"warnings,omitempty"`
+	Doubts   []doubts.Period `json:"doubts,omitempty"`
 
 	Step  int64   `json:"step"` // length of an interval in milliseconds
 	All   []Point `json:"all"`  // of all rows in the range

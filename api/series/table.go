@@ -4,6 +4,8 @@ import (
 	"errors"
 	"time"
 
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/doubts"
 	"github.com/gemello/gemello/windows/rowid/newest"
 )
 
@@ -22,6 +24,7 @@ func Reduce(q Query, topic string, source Source) (Result, error) {
 	t := table{source: source, last: map[int32]int64{}}
 	needsIndex := func() bool { return !q.AllVersions && t.all.NeedsIndex() }
 	reducer, onEdge := NewReducer(q), false
+	ends := doubts.EndsBetween(q.From, q.To) // also of the rows that are missing
 	err := source(func() float64 {
 		if needsIndex() {
 			return 0.25 // leaves time for the other passes
@@ -32,6 +35,9 @@ func Reduce(q Query, topic string, source Source) (Result, error) {
 		t.last[r.Partition] = r.Offset
 		if l := &r.Version.Label; r.Version.Labeled && newest.EndsDayAt(l, q.From, q.To) {
 			onEdge = onEdge || reducer.selects(r) == reducer.inRange(l.End.Time()) // a time column may have the window's start
+		}
+		if end := r.Version.Label.End; r.Version.Labeled && !ends.Has(end) && reducer.selects(r) { // by another time than its window's end
+			ends = ends.Join(windows.Instant(end))
 		}
 		reducer.Add(r)
 		return nil
@@ -46,7 +52,7 @@ func Reduce(q Query, topic string, source Source) (Result, error) {
 				r.Version.Outside = !reducer.selects(r)
 				visit(&r.Version)
 			})
-		}, t.all, newest.Options{})
+		}, t.all, newest.Options{Explains: q.Doubts.Explains})
 		if err != nil || index.Hidden > 0 { // without an index, no rows are better than doubled rows
 			reducer = NewReducer(q)
 		}
@@ -61,8 +67,13 @@ func Reduce(q Query, topic string, source Source) (Result, error) {
 			return Result{}, err
 		}
 	}
+
 	result := reducer.Result()
-	result.Complete, result.Replaced, result.Warnings = complete && err == nil, index.Hidden, index.Warnings(topic)
+	result.Complete, result.Replaced = complete && err == nil, index.Hidden
+
+	reported := q.Doubts.Reported(doubts.Selection{Ends: ends})
+	result.Doubts = q.Doubts.Periods(reported)
+	result.Warnings = q.Doubts.AddWarning(index.Warnings(topic), reported)
 	if onEdge {
 		result.Warnings = append(result.Warnings, newest.EdgeWarning(topic))
 	}

@@ -25,7 +25,7 @@ type Exporter struct {
 func (e Exporter) Export(ctx context.Context, r exportapi.Request, w io.Writer) (int64, error) {
 	request := export.Request{
 		Topic: r.Topic, Format: r.Format, Columns: e.Columns(r.Topic), From: r.From, To: r.To,
-		Progress: r.Progress, Newest: r.Newest, Warn: r.Warn,
+		Progress: r.Progress, Newest: r.Newest, Doubts: r.Doubts, Warn: r.Warn,
 	}
 
 	switch err := e.Topics.Find(ctx, r.Topic); {

@@ -9,6 +9,8 @@ import (
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks/encode"
 	"github.com/gemello/gemello/sinks/rows"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/doubts"
 	"github.com/gemello/gemello/windows/rowid/newest"
 )
 
@@ -22,7 +24,9 @@ type Request struct {
 	// Newest leaves out the rows that are replaced or withdrawn, and selects the rows of windows by their
 	// window's time.
 	Newest bool
-	// Warn gets the warnings about the versions of rows. It may be nil.
+	// Doubts has the doubtful windows of the topic.
+	Doubts doubts.Table
+	// Warn gets the warnings about doubtful windows and the versions of rows. It may be nil.
 	Warn func(warning.Coded)
 	// Messages says that Topic is the device log, of which only the device messages are exported.
 	Messages bool
@@ -44,7 +48,7 @@ func Write(ctx context.Context, log *eventlog.Log, r Request, w io.Writer) (coun
 	if err != nil {
 		return 0, err
 	}
-	e := &exporter{log: log, Request: r}
+	e := &exporter{log: log, Request: r, ends: doubts.EndsBetween(r.From, r.To)}
 	whole := spans
 	if r.Newest && !r.Messages {
 		if err := e.hideReplaced(ctx, whole); err != nil {
@@ -70,8 +74,12 @@ func Write(ctx context.Context, log *eventlog.Log, r Request, w io.Writer) (coun
 		count++
 		return encoder.Write(row)
 	})
-	if err == nil && !r.Newest && count > 0 {
+	switch {
+	case err != nil || r.Newest: // hideReplaced has warned
+	case count > 0:
 		err = e.warnOfReplaced(ctx, whole)
+	default: // the range may be empty because its rows are missing
+		e.warnOfRows(&newest.Index{})
 	}
 	if err != nil {
 		return 0, err
@@ -125,6 +133,8 @@ type exporter struct {
 	record newest.Record  // the current record
 	all    newest.Summary // of the records of the first pass
 	hidden newest.Index
+	// ends has the range, for the sake of missing rows, and the windows of the selected rows.
+	ends   windows.Span
 	onEdge bool // a day or month ends at From or To
 }
 

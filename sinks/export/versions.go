@@ -7,6 +7,8 @@ import (
 
 	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/doubts"
 	"github.com/gemello/gemello/windows/rowid/newest"
 )
 
@@ -23,7 +25,12 @@ func (e *exporter) selects(partition int32, r *eventlog.Record) bool {
 	}
 	e.onEdge = e.onEdge || (record.Labeled && newest.EndsDayAt(&record.Label, e.From, e.To))
 	inRange := (e.From.IsZero() || !at.Before(e.From)) && (e.To.IsZero() || at.Before(e.To))
-	return inRange && (e.Accept == nil || e.Accept(r))
+
+	selected := inRange && (e.Accept == nil || e.Accept(r))
+	if selected && record.Labeled {
+		e.ends = e.ends.Join(windows.Instant(record.Label.End))
+	}
+	return selected
 }
 
 // findVersions returns the index of the spans of the first pass. The progress stands still meanwhile.
@@ -38,7 +45,7 @@ func (e *exporter) findVersions(ctx context.Context, spans map[int32]span) (*new
 			return nil
 		})
 		return err
-	}, e.all, newest.Options{})
+	}, e.all, newest.Options{Explains: e.Doubts.Explains})
 }
 
 // hideReplaced makes the later passes leave out the rows that are replaced or withdrawn.
@@ -51,7 +58,7 @@ func (e *exporter) hideReplaced(ctx context.Context, spans map[int32]span) error
 		return err
 	}
 	e.hidden = *index
-	e.warn(index.Warnings(e.Topic)...)
+	e.warnOfRows(index)
 	return nil
 }
 
@@ -67,8 +74,14 @@ func (e *exporter) warnOfReplaced(ctx context.Context, spans map[int32]span) err
 			"the export includes rows that were replaced or withdrawn (%d in all), so a window can count more than once; to leave them out, use --newest", index.Hidden)})
 	}
 	index.Moved, index.Presumed = 0, 0 // the export has those rows
-	e.warn(index.Warnings(e.Topic)...)
+	e.warnOfRows(index)
 	return nil
+}
+
+// warnOfRows gives the warnings of an index, and the warning about the doubtful windows that the export covers.
+func (e *exporter) warnOfRows(index *newest.Index) {
+	reported := e.Doubts.Reported(doubts.Selection{Ends: e.ends})
+	e.warn(e.Doubts.AddWarning(index.Warnings(e.Topic), reported)...)
 }
 
 func (e *exporter) warn(warnings ...warning.Coded) {

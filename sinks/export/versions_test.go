@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/sinks/encode"
 	"github.com/gemello/gemello/sinks/sinktest"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/doubts"
 	"github.com/gemello/gemello/windows/rowid"
 )
 
@@ -55,6 +56,40 @@ func TestAnExportWarnsOfADayOnItsEdge(t *testing.T) {
 		r.Topic, r.Format, r.Warn = env.Topic, encode.CSV, func(w warning.Coded) { got += w.Code }
 		if _, err := Write(t.Context(), env.Log, *r, new(bytes.Buffer)); got != want || err != nil {
 			t.Errorf("%+v: got %q, %v; want %q", r, got, err, want)
+		}
+	}
+}
+
+func TestAnExportWarnsOnceOfDoubtfulWindows(t *testing.T) {
+	// The topic has one marked row, which was written ten minutes after its window.
+	env := sinktest.NewEnv(t)
+	end := time.Now().Truncate(time.Minute).Add(-time.Hour)
+	minute := func(n time.Duration) time.Time { return end.Add(n * time.Minute) }
+	label := rowid.Label{Start: windows.TickOf(minute(-1)), End: windows.TickOf(end), Incomplete: true}
+	env.Commit(t, eventlog.Record{Timestamp: minute(10), Value: []byte(`{"n":1}`), Headers: []eventlog.Header{{Key: rowid.Header, Value: label.AppendWindow(nil)}}})
+
+	for name, c := range map[string]struct {
+		request  Request
+		doubtful time.Time
+		accepted bool
+		want     string
+	}{
+		"explained row":     {doubtful: end, want: doubts.OutdatedRows},
+		"accepted row":      {doubtful: end, accepted: true},
+		"unexplained row":   {doubtful: minute(5), want: doubts.IncompleteRows},
+		"missing row":       {request: Request{From: minute(20)}, doubtful: minute(25), want: doubts.OutdatedRows},
+		"other range":       {request: Request{From: minute(20)}, doubtful: end},
+		"by arrival":        {request: Request{From: minute(5)}, doubtful: end, want: doubts.OutdatedRows},
+		"newest":            {request: Request{Newest: true}, doubtful: end, want: doubts.OutdatedRows},
+		"newest, by window": {request: Request{Newest: true, From: minute(5)}, doubtful: end},
+	} {
+		entry := doubts.Entry{Ends: windows.Instant(windows.TickOf(c.doubtful)), Doubt: doubts.Doubt{State: doubts.Outdated, Accepted: c.accepted}}
+		r, got := c.request, ""
+		r.Doubts = doubts.Table{Writers: []doubts.Writer{{Entries: doubts.Set{entry}}}, Now: windows.TickOf(minute(60))}
+		r.Topic, r.Format, r.Warn = env.Topic, encode.CSV, func(w warning.Coded) { got += w.Code }
+
+		if _, err := Write(t.Context(), env.Log, r, new(bytes.Buffer)); got != c.want || err != nil {
+			t.Errorf("%s: got %q, %v; want %q", name, got, err, c.want)
 		}
 	}
 }
