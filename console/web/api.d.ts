@@ -121,6 +121,7 @@ export type Status = components["schemas"]["Status"];
 export type Bridge = components["schemas"]["Bridge"];
 export type Cluster = components["schemas"]["Cluster"];
 export type ResultWarning = components["schemas"]["ResultWarning"];
+export type DoubtfulPeriod = components["schemas"]["DoubtfulPeriod"];
 export type HistoryMessage = components["schemas"]["HistoryMessage"];
 export type HistoryReading = components["schemas"]["HistoryReading"];
 export type SqlRequest = components["schemas"]["SqlRequest"];
@@ -159,6 +160,8 @@ export type EnrollmentBulkResult = components["schemas"]["EnrollmentBulkResult"]
 export type DeclaredReferences = components["schemas"]["DeclaredReferences"];
 export type Reference = components["schemas"]["Reference"];
 export type Repair = components["schemas"]["Repair"];
+export type ColumnTotal = components["schemas"]["ColumnTotal"];
+export type DoubtfulWindows = components["schemas"]["DoubtfulWindows"];
 export type KeptRows = components["schemas"]["KeptRows"];
 export type RepairStatus = components["schemas"]["RepairStatus"];
 export type ResourceKind = components["schemas"]["ResourceKind"];
@@ -1182,6 +1185,8 @@ export interface components {
             choices?: (string | number | boolean)[];
             /** @description A limit has cut the result. One of the warnings says which. */
             truncated?: boolean;
+            /** @description The periods of a result table whose rows may be wrong or missing. */
+            doubts?: components["schemas"]["DoubtfulPeriod"][];
             warnings?: components["schemas"]["ResultWarning"][];
         };
         LatestValues: {
@@ -2260,9 +2265,22 @@ export interface components {
         };
         /** @description Why a result may be incomplete, or may not be what the user meant. */
         ResultWarning: {
-            /** @description For example `beginsLater` (the range begins before the history does), `gap` (the log deleted records before they were copied), `defaultRange` (`WHERE` may ask for records before the default range), `heldBack` (an open transaction hides rows), `incompleteRows`, `rowVersions` (a window may count twice), `readOtherwise` (a device type reads older messages in another way now), `replacedRows`, `skippedFile`, `unfitValues` or `staleValues`. */
+            /** @description For example `beginsLater` (the range begins before the history does), `gap` (the log deleted records before they were copied), `defaultRange` (`WHERE` may ask for records before the default range), `heldBack` (an open transaction hides rows), `pendingRows` (a repair is due), `outdatedRows` (the input or the query has changed since the rows were computed), `incompleteRows` (some input or rows were lost), `rowVersions` (a window may count twice), `readOtherwise` (a device type reads older messages in another way now), `replacedRows`, `skippedFile`, `unfitValues` or `staleValues`. */
             code: string;
             message: string;
+        };
+        /** @description A time in which the rows of a result table may be wrong or missing. A table has at most 100 periods, so those that are close to each other can become one. */
+        DoubtfulPeriod: {
+            /** @description The start of the first window, in Unix milliseconds. */
+            from: number;
+            /** @description The end of the last window, in Unix milliseconds. */
+            to: number;
+            /** @enum {string} */
+            state: "pending" | "outdated" | "incomplete";
+            /** @description Words that can follow "because". */
+            reason: string;
+            /** @description Present if the period concerns at most three devices, and the user may see pipelines. */
+            devices?: string[];
         };
         HistoryMessage: {
             /**
@@ -2381,6 +2399,8 @@ export interface components {
             byWindow?: boolean;
             /** @description The query is also valid as the query of a pipeline. */
             canBePipeline: boolean;
+            /** @description The periods of a result table whose rows may be wrong or missing. */
+            doubts?: components["schemas"]["DoubtfulPeriod"][];
             warnings: components["schemas"]["ResultWarning"][];
         };
         SqlTable: {
@@ -2404,6 +2424,8 @@ export interface components {
             by?: "measured";
             /** @description The range has selected the rows of a topic by the ends of their windows. */
             byWindow?: boolean;
+            /** @description The periods of a result table whose rows may be wrong or missing. */
+            doubts?: components["schemas"]["DoubtfulPeriod"][];
             truncated: boolean;
             rowsScanned: number;
             elapsedMs: number;
@@ -2619,6 +2641,8 @@ export interface components {
             /** @description Only in the response to PUT: the warnings among `remarks`, with their positions. */
             warningDetails?: components["schemas"]["PipelineWarning"][];
             repairs?: components["schemas"]["RepairStatus"];
+            /** @description The doubtful windows of the result tables, apart from those that were accepted. */
+            doubts?: components["schemas"]["DoubtfulWindows"][];
             /** @description The size of the snapshots that keep the pipeline's state in the log. It is missing while the pipeline needs none. */
             snapshotBytes?: number;
             /** @description The number of records, in all partitions, that retention deleted while the pipeline was suspended or catching up. */
@@ -3130,6 +3154,15 @@ export interface components {
             presentTwins?: boolean;
             /** Format: date-time */
             created: string;
+            /** @description The request is for the doubtful windows, so the hub has set `from` and `to`. They are equal if there were no such windows. */
+            doubtful?: boolean;
+            accept?: boolean;
+            force?: boolean;
+            /** @description The later pipelines that have a request with the same ID, in the order of their repairs. */
+            chain?: string[];
+            /** @description The number of ranges of windows that the request has accepted. */
+            accepted?: number;
+            totals?: components["schemas"]["ColumnTotal"][];
             /** @enum {string} */
             state: "running" | "done" | "canceled" | "failed";
             percent: number;
@@ -3139,6 +3172,10 @@ export interface components {
             changed: number;
             withdrawn: number;
             unchanged: number;
+            /** @description The added and changed rows that lack some input. */
+            incomplete?: number;
+            /** @description The values that have become NULL. */
+            emptied?: number;
             kept?: components["schemas"]["KeptRows"][];
             /** @description The input that was not used as it was sent. */
             warnings?: string[];
@@ -3148,6 +3185,40 @@ export interface components {
              */
             openFrom?: string;
         };
+        /** @description The sum of a numeric column over the rows that a request has compared. */
+        ColumnTotal: {
+            table: string;
+            column: string;
+            before: number;
+            after: number;
+        };
+        /** @description Windows whose rows may be wrong or missing. They end between `from` and `to`. */
+        DoubtfulWindows: {
+            table: string;
+            /** @description Missing if the rows of all devices are in doubt. */
+            device?: string;
+            /**
+             * Format: date-time
+             * @description Missing if the windows begin with the table.
+             */
+            from?: string;
+            /** Format: date-time */
+            to: string;
+            /** @enum {string} */
+            rowState: "pending" | "outdated" | "incomplete";
+            /** @description A code, such as `input-changed`, `beyond-repair`, `query-changed`, `needs-reread`, `values-removed`, `input-lost` or `restored`. */
+            cause: string;
+            /** @description The code of the reason why a repair has kept the rows, such as `empties-value`. */
+            obstacle?: string;
+            /** @description The cause and the obstacle, in words that can follow "because". */
+            reason: string;
+            /** @description The pipeline that needs the remedy. It can be an earlier pipeline of the chain. */
+            pipeline: string;
+            /** @enum {string} */
+            remedy: "wait" | "reread" | "repair" | "force" | "accept";
+            /** @description The command of the remedy. */
+            command: string;
+        };
         /** @description Windows that could not be repaired. They end between `from` and `to`. */
         KeptRows: {
             reason: string;
@@ -3155,6 +3226,8 @@ export interface components {
             from: string;
             /** Format: date-time */
             to: string;
+            /** @description The code of the reason. `empties-value` and `withdraws-row` give way to `force`. */
+            code?: string;
             /** @description The number of rows that stay as they are, or 0 if it is unknown. */
             rows: number;
             /**
@@ -3179,7 +3252,11 @@ export interface components {
             changed: number;
             withdrawn: number;
             unchanged: number;
-            /** @description The reports of the last seven days. */
+            /** @description The added and changed rows that lack some input. */
+            incomplete?: number;
+            /** @description The values that have become NULL. */
+            emptied?: number;
+            /** @description The doubtful windows that a repair has kept. */
             kept?: components["schemas"]["KeptRows"][];
             /** @description The input that was not used as it was sent. */
             warnings?: string[];
@@ -3489,6 +3566,8 @@ export interface components {
             revisions: number;
             /** @description Number of rows in the range that were left out, because they were replaced or withdrawn. */
             replaced?: number;
+            /** @description The periods of a result table whose rows may be wrong or missing. */
+            doubts?: components["schemas"]["DoubtfulPeriod"][];
             warnings?: components["schemas"]["ResultWarning"][];
             /** @description Number of records that were written in the range, but are not JSON objects or have no time in the time column. */
             unreadable: number;
@@ -4284,6 +4363,10 @@ export interface components {
             percent: number;
             /** @description Messages by outcome: `changed`, `unmatched` (changed, and no driver's condition holds), `same`, `keptImported`, `keptFailed`, `keptTwin` and `keptEarlier`. A count of 0 is left out. */
             counts: {
+                [key: string]: number;
+            };
+            /** @description How many values each field loses, by the field's name. */
+            lost?: {
                 [key: string]: number;
             };
             /** @description The state and the counts in words, advice, and examples. */

@@ -40,8 +40,9 @@ const metricPrefix = "gemello_"
 // It reads the source because no running node exports every metric: some exist only in a cluster
 // or with a bridge, and a metric with labels is missing until its first event. It understands
 // calls such as NewCounterVec(CounterOpts{...}, labels), also inside a local helper function that
-// takes the name and help as parameters. Any other way to declare a metric is an error, so a
-// metric cannot be missed. A test in package hub compares the result with a running node.
+// takes the name and help as parameters, and NewDesc in a file that collects only gauges. Any other way
+// to declare a metric is an error, so a metric cannot be missed. A test in package hub compares the
+// result with a running node.
 func Metrics(root string) ([]Metric, error) {
 	var all []Metric
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
@@ -68,11 +69,15 @@ func Metrics(root string) ([]Metric, error) {
 
 var constructor = regexp.MustCompile(`^New(Counter|Gauge|Histogram|Summary|Untyped|Desc)(Vec|Func)?$`)
 
+var otherThanGauge = regexp.MustCompile(`CounterValue|UntypedValue|NewConst(Histogram|Summary)`)
+
 // scanner finds the metrics of one file.
 type scanner struct {
 	files   *token.FileSet
 	metrics []Metric
 	err     error
+	// onlyGauges says that the file's collectors give no other values than gauges. NewDesc has no type.
+	onlyGauges bool
 }
 
 // scope maps local names to the expressions that they stand for.
@@ -80,6 +85,7 @@ type scope map[string]ast.Expr
 
 func metricsIn(path string, source []byte) ([]Metric, error) {
 	s := scanner{files: token.NewFileSet()}
+	s.onlyGauges = bytes.Contains(source, []byte("GaugeValue")) && !otherThanGauge.Match(source)
 	file, err := parser.ParseFile(s.files, path, source, parser.SkipObjectResolution)
 	if err != nil {
 		return nil, err
@@ -124,6 +130,9 @@ func (s *scanner) declare(call *ast.CallExpr, kind string, vector bool, names sc
 	if opts, isLiteral := call.Args[0].(*ast.CompositeLit); isLiteral {
 		ok = names.readOptions(opts, &m)
 	}
+	if kind == "desc" && s.onlyGauges {
+		m, ok = names.readGaugeDesc(call.Args)
+	}
 	if ok && vector {
 		var labels []string
 		labels, ok = names.list(call.Args[1])
@@ -136,6 +145,17 @@ func (s *scanner) declare(call *ast.CallExpr, kind string, vector bool, names sc
 	m.Name = metricPrefix + strings.TrimPrefix(m.Name, metricPrefix)
 	slices.Sort(m.Labels)
 	s.metrics = append(s.metrics, m)
+}
+
+// readGaugeDesc reads the arguments of NewDesc, and reports whether it could.
+func (names scope) readGaugeDesc(args []ast.Expr) (Metric, bool) {
+	name, hasName := names.text(args[0])
+	help, hasHelp := names.text(args[1])
+	labels, hasLabels := names.list(args[2])
+	hasConstLabels := fmt.Sprint(args[3]) != "nil"
+
+	isRead := hasName && hasHelp && hasLabels
+	return Metric{Name: name, Type: "gauge", Help: help, Labels: labels}, isRead && !hasConstLabels
 }
 
 // readOptions fills m from a literal such as CounterOpts{...} and reports whether it could.
