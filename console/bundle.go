@@ -35,7 +35,7 @@ var onDemand = []string{
 	"screens/certificates.js", "screens/certificates-device.js", "screens/device-controls.js", "screens/device-reread.js", "screens/overview-stale.js",
 	"screens/dashboards.js", "screens/dashboard.js", "screens/dashboard-add.js", "screens/builder.js",
 	"screens/dashboard-map.js", "screens/dashboard-control.js", "screens/dashboard-csv.js", "screens/builder-panel.js", "screens/builder-settings.js", "screens/results.js",
-	"screens/resource-edit.js", "screens/resource-links.js",
+	"screens/resource-edit.js", "screens/resource-links.js", "screens/topics.js",
 }
 
 // loader returns the exports of a screen, and first fetches the screen if it is loaded on demand. Each

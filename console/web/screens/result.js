@@ -22,7 +22,7 @@ import { topicFacts } from './result-topic.js';
 import { addToDashboard } from './shared-dashboard.js';
 import { topicTabs } from './shared-tabs.js';
 import { loadTypes } from './shared-types.js';
-import { holdsResults, writers } from './topics.js';
+import { holdsResults, writers } from './shared-writers.js';
 
 /** @typedef {import('./result-choice.js').Choice} Choice */
 /** @typedef {{ series: import('../api').TopicSeries, choice: Choice, range: { from: number, to: number } }} Answer */

@@ -12,7 +12,7 @@ import { rows } from '../base/rows.js';
 import { view } from '../base/state.js';
 import { repeat } from './shared-repeat.js';
 import { sinkState } from './sinks-state.js';
-import { holdsResults, writers } from './topics.js';
+import { holdsResults, writers } from './shared-writers.js';
 
 /** @typedef {import('../api').Topic} Topic */
 

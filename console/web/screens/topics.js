@@ -5,11 +5,11 @@ import { amend, go, href } from '../base/address.js';
 import { bytes, count, counted } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { command, empty, time, waiting } from '../base/parts.js';
-import { seesHub } from '../base/rights.js';
 import { rows } from '../base/rows.js';
 import { pause, view } from '../base/state.js';
 import { hub } from '../frame/hub.js';
 import { counterRates } from './pipelines-reading.js';
+import { writers } from './shared-writers.js';
 import { records } from './telemetry-view.js';
 
 /** How often the list is asked for, in ms: no stream tells it. */
@@ -56,12 +56,6 @@ async function all(page, place, signal) {
     show();
   }
 }
-
-/** Reports whether a pipeline writes to a topic. @param {{ writers: string[] }} t */
-export const holdsResults = (t) => t.writers.some((w) => w.startsWith('pipeline '));
-
-/** Who writes a topic, as the node names them: devices, hub, pipeline NAME, route NAME. @param {Topic} t */
-export const writers = (t) => t.writers.map((w, i) => [i > 0 && ', ', !seesHub() ? w : w.startsWith('pipeline ') ? h('a', { href: href('pipelines', w.slice(9)) }, w) : w.startsWith('route ') ? h('a', { href: href('routes') }, w) : w]);
 
 /** @param {HTMLElement} page @param {import('../base/address.js').Place} place @param {AbortSignal} signal */
 async function one(page, place, signal) {
