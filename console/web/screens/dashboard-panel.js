@@ -261,13 +261,24 @@ const failure = ({ message }) =>
     sentence(withoutPaths(message)),
   );
 
+/** A number or a table has no place for marks, so its header must say that rows are in doubt. @type {Record<string, string>} */
+const DOUBT_HEADINGS = {
+  pendingRows: 'Repair pending',
+  outdatedRows: 'Outdated',
+  incompleteRows: 'Incomplete',
+};
+
 /** @param {Result['warnings']} warnings */
 const remarks = (warnings = []) =>
   warnings.length > 0 &&
   h(
     'details',
     { class: 'remarks' },
-    h('summary', {}, counted(warnings.length, 'note')),
+    h(
+      'summary',
+      {},
+      warnings.map((w) => DOUBT_HEADINGS[w.code]).find(Boolean) ?? counted(warnings.length, 'note'),
+    ),
     h(
       'div',
       {},

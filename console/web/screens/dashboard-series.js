@@ -112,6 +112,7 @@ export function seriesChart(signal, zoom) {
         format: (v) => withUnit(secondAxis, numberFormat(panel, [v])(v)),
       },
       band: '',
+      doubts: result.doubts,
       min: panel.min,
       max: panel.max,
       lines: lines.filter((line) => only === null || line.name === only),

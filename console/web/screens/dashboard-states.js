@@ -6,6 +6,7 @@ import { seriesName } from './dashboard-series.js';
 import { stateWord, stretches, windowNote } from './dashboard-stretches.js';
 import { timeTicks } from './result-axes.js';
 import { MOST_LINES } from './result-choice.js';
+import { doubtLegend, doubtMarks } from './result-doubts.js';
 
 /** @type {import('./dashboard-panel.js').Body} */
 export function stateTimeline(panel, result, axis) {
@@ -52,6 +53,7 @@ export function stateTimeline(panel, result, axis) {
             },
           }),
         ),
+        doubtMarks(result.doubts, axis),
       ),
       h('b', {}, word(all[all.length - 1].state)),
     );
@@ -87,6 +89,7 @@ export function stateTimeline(panel, result, axis) {
       sorted.map((state) => h('li', { style: { '--colour': colour(state) } }, stateWord(state))),
       strips.some(({ all }) => all.some((one) => one.state === null)) &&
         h('li', { class: 'unknown-state' }, 'Unknown'),
+      doubtLegend(result.doubts, axis),
       windowNote(result) && h('li', { class: 'rounded' }, windowNote(result)),
     ),
   );

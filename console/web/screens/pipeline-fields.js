@@ -25,6 +25,7 @@ const words = [
   ...['CAST', 'TRY_CAST', 'COALESCE', 'IIF', 'NULLIF', 'ROUND', 'ABS', 'FLOOR', 'CEILING', 'UPPER', 'LOWER', 'LEN', 'SUBSTRING', 'REPLACE', 'CONCAT', 'DATEADD', 'DATEDIFF', 'DATEPART', 'GetArrayElement', 'GetArrayLength', 'GetType', 'ISNULL', 'CreatePoint', 'CreatePolygon', 'ST_DISTANCE', 'ST_WITHIN', 'ST_INTERSECTS'].map((f) => ({ text: `${f}(` })),
 ];
 const pastWords = ['TOP', 'ORDER BY', 'DESC'].map((text) => ({ text }));
+const stateColumn = { text: '$state', detail: 'final, pending, outdated or incomplete' };
 /** How many fields the list below the editor shows. Completion knows all of them. */
 const LISTED = 30;
 
@@ -63,7 +64,9 @@ export function fields({ signal, inputs, format, changed, past }) {
       if (inLiteral(before)) return [];
       if (/\b(from|join)\s+\[?$/i.test(before)) return [{ text: 'devices', detail: 'device messages' }, ...stepsOf(text).map((name) => ({ text: name, detail: 'step' })), ...topics].filter(starts).map((s) => (format().dialect ? { ...s, text: s.text.replace(/[[\]]/g, '"') } : s));
       if (/\binto\s+\[?$/i.test(before)) return topics.filter(starts);
-      const all = [...sources.flatMap((s) => matchingFields(recent.of(s), word)), ...[...words, ...(past ? pastWords : [])].filter(starts)];
+      const hasState = past && sources.some((s) => s !== 'devices' && s !== 'twins');
+      const state = format().dialect ? { ...stateColumn, text: '"$state"' } : stateColumn;
+      const all = [...sources.flatMap((s) => matchingFields(recent.of(s), word)), ...[...words, ...(past ? pastWords : [])].filter(starts), ...(hasState && starts(stateColumn) ? [state] : [])];
       return [...new Map(all.map((s) => [s.text, s])).values()];
     },
 

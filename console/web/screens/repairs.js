@@ -1,18 +1,82 @@
-// The panel of a pipeline's repairs: what is pending, the recent requests, and a form for a new request.
+// The panel of a pipeline's repairs: what is pending or doubtful, the recent requests, and a form for a new request.
 
+import { href } from '../base/address.js';
 import { call, path } from '../base/api.js';
 import { sentence } from '../base/editor.js';
 import { count, counted, when } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { command, operand, problem, said } from '../base/parts.js';
 import { may } from '../base/rights.js';
+import { doubtfulWindows } from './repairs-doubts.js';
 
 /** @typedef {import('../api').Repair} Repair */
 /** @typedef {import('../api').RepairStatus} RepairStatus */
 
 /** @param {Repair | RepairStatus} r */
-const rows = (r) =>
-  `${counted(r.added, 'row')} added, ${count(r.changed)} corrected, ${count(r.withdrawn)} withdrawn, ${count(r.unchanged)} unchanged.`;
+function rows(r) {
+  const parts = [
+    `${counted(r.added, 'row')} added, ${count(r.changed)} corrected, ${count(r.withdrawn)} withdrawn, ${count(r.unchanged)} unchanged`,
+    r.incomplete && `${count(r.incomplete)} marked as incomplete`,
+    r.emptied && `${counted(r.emptied, 'value')} emptied`,
+  ];
+  return `${parts.filter(Boolean).join(', ')}.`;
+}
+
+/** @param {Repair} r */
+function heading(r) {
+  if (r.accept) return 'Acceptance of the doubtful rows';
+
+  const what = r.doubtful ? 'of the doubtful windows' : `from ${when(r.from)} to ${when(r.to)}`;
+  return `${r.dryRun ? 'Dry run' : 'Repair'} ${what}`;
+}
+
+/** @param {Repair} r */
+function outcome(r) {
+  if (r.accept) return `${counted(r.accepted ?? 0, 'range')} of windows accepted.`;
+  return `${r.dryRun ? 'A repair would give: ' : ''}${rows(r)}`;
+}
+
+/** Leaves out the digits that only the order of the additions decides. @param {number} total */
+const totalText = (total) => total.toLocaleString('en-US', { maximumSignificantDigits: 13 });
+
+/** @param {import('../api').ColumnTotal[]} all */
+const totals = (all) =>
+  h(
+    'table',
+    { class: 'totals', 'aria-label': 'Totals of the compared rows' },
+    h(
+      'thead',
+      {},
+      h(
+        'tr',
+        {},
+        h('th', {}, 'Column'),
+        h('th', { class: 'n' }, 'Total before'),
+        h('th', { class: 'n' }, 'Total after'),
+      ),
+    ),
+    h(
+      'tbody',
+      {},
+      all.map((t) =>
+        h(
+          'tr',
+          {},
+          h('td', { class: 'm' }, `${t.table}.${t.column}`),
+          [t.before, t.after].map((total) => h('td', { class: 'n' }, totalText(total))),
+        ),
+      ),
+    ),
+  );
+
+/** @param {string[]} names */
+const chain = (names) =>
+  h(
+    'p',
+    {},
+    'The request also covers these later pipelines: ',
+    names.map((name, i) => [i > 0 && ', ', h('a', { href: href('pipelines', name) }, name)]),
+  );
 
 /** @param {RepairStatus} [s] */
 function summary(s) {
@@ -55,11 +119,7 @@ export function repairsPanel({ name, changed }) {
     return h(
       'div',
       { key: r.id, class: 'body' },
-      h(
-        'b',
-        {},
-        `${r.dryRun ? 'Dry run' : 'Repair'} from ${when(r.from)} to ${when(r.to)}: ${r.state} `,
-      ),
+      h('b', {}, `${heading(r)}: ${r.state} `),
       running && [
         h('progress', { 'aria-label': 'Progress of the repair', max: 100, value: r.percent }),
         ' ',
@@ -67,7 +127,9 @@ export function repairsPanel({ name, changed }) {
       running &&
         may('cancel_repairs') &&
         h('button', { type: 'button', click: cancel }, 'Cancel repair'),
-      h('p', {}, r.dryRun && 'A repair would give: ', rows(r)),
+      h('p', {}, outcome(r)),
+      r.totals && totals(r.totals),
+      r.chain && chain(r.chain),
       r.cause && h('p', { class: 'late' }, sentence(r.cause)),
       r.warnings?.map((text) => h('p', { class: 'late' }, sentence(text))),
       r.kept?.map((k) =>
@@ -123,15 +185,16 @@ export function repairsPanel({ name, changed }) {
     command('pipeline', 'repair', operand(name), '--from', wanted.from, ...flags()),
   ];
 
-  return (/** @type {RepairStatus | undefined} */ status, /** @type {boolean} */ withForm) =>
+  return (/** @type {import('../api').Pipeline} */ pipeline, /** @type {boolean} */ withForm) =>
     h(
       'section',
       { class: 'sheet', key: 'repairs', 'aria-label': 'Repairs' },
       h('h2', {}, 'Repairs'),
-      h('p', { class: 'body' }, summary(status)),
+      h('p', { class: 'body' }, summary(pipeline.repairs)),
+      doubtfulWindows(pipeline, (body, message) => send('POST', { body }, message)),
       withForm && form(),
       Boolean(error) && problem(error),
-      status?.requests
+      pipeline.repairs?.requests
         ?.filter((r, i, all) => r.state === 'running' || i === all.length - 1)
         .map(request),
     );

@@ -8,6 +8,7 @@ import { counted, when } from '../base/format.js';
 import { h, keep, s } from '../base/nodes.js';
 import { view } from '../base/state.js';
 import { timeTicks, valueAxis } from './result-axes.js';
+import { doubtLegend, doubtMarks, doubtText } from './result-doubts.js';
 import { formatFor } from './result-numbers.js';
 
 /** @typedef {import('../api').SeriesPoint} Point */
@@ -30,6 +31,7 @@ import { formatFor } from './result-numbers.js';
  * @property {boolean} [columns] the lines of the left axis are drawn as columns
  * @property {{ min?: number, max?: number, format: (value: number) => string }} [right] the axis of the lines with `right`
  * @property {() => HTMLElement[]} [legend] replaces the legend's items
+ * @property {import('../api').DoubtfulPeriod[]} [doubts] the periods to mark
  */
 
 const TOP = 10,
@@ -130,7 +132,7 @@ export function resultChart({ signal, zoom }) {
       .join('');
   }
 
-  const redraw = view(plot, signal, () => picture && width > 0 && drawing(picture));
+  const redraw = view(plot, signal, () => picture && width > 0 && layers(picture));
   const redrawOverlay = view(overlay, signal, () => picture && width > 0 && pointed(picture));
   const redrawLegend = view(legend, signal, () => [
     picture?.legend?.() ??
@@ -138,7 +140,15 @@ export function resultChart({ signal, zoom }) {
         h('li', { key: l.name, title: l.name, style: { '--colour': l.colour } }, l.name),
       ),
     picture?.band && h('li', { class: 'band' }, picture.band),
+    picture && doubtLegend(picture.doubts, picture),
   ]);
+
+  /** Returns the marks of doubtful periods, and the drawing above them. @param {Picture} p */
+  function layers(p) {
+    const svg = drawing(p); // sets the margins
+    const inset = `${TOP}px ${right}px ${BOTTOM}px ${left}px`;
+    return [h('div', { class: 'hatches', style: { inset } }, doubtMarks(p.doubts, p)), svg];
+  }
 
   /** @param {Picture} p */
   function drawing(p) {
@@ -297,6 +307,9 @@ export function resultChart({ signal, zoom }) {
             h('span', { class: 'name band' }, 'Range'),
             h('span', {}, `${format(all.min)} – ${format(all.max)}`),
           ),
+        p.doubts
+          ?.filter(({ from, to }) => from < cursor && cursor <= to)
+          .map((period) => h('p', { class: 'doubtful' }, doubtText(period))),
       ),
     ];
   }

@@ -408,6 +408,7 @@ export async function open(page, place, signal) {
       ...state.axis,
       label: titleOf(choice),
       step: series.step,
+      doubts: series.doubts,
       all,
       valueOf: valueOf[choice.statistic],
       zero: choice.statistic === 'sum',

@@ -66,6 +66,7 @@ export function queryChart(query, signal, remember, redraw) {
   const state = {
     rows: /** @type {Row[]} */ ([]),
     columns: /** @type {import('./result-choice.js').Column[]} */ ([]),
+    doubts: /** @type {import('../api').DoubtfulPeriod[] | undefined} */ (undefined),
     choice: /** @type {Choice | null} */ (null),
     zoom: /** @type {{ from: number, to: number } | null} */ (null),
     /** The rows that have a bar. */
@@ -133,6 +134,7 @@ export function queryChart(query, signal, remember, redraw) {
       valueOf: (p) => p.sum / p.count,
       zero: false,
       band: '',
+      doubts: state.doubts,
       lines,
       all,
     });
@@ -166,9 +168,9 @@ export function queryChart(query, signal, remember, redraw) {
     );
 
   return {
-    /** @param {Row[]} rows @param {typeof state.columns} columns */
-    show(rows, columns) {
-      Object.assign(state, { rows, columns });
+    /** @param {Row[]} rows @param {typeof state.columns} columns @param {typeof state.doubts} doubts */
+    show(rows, columns, doubts) {
+      Object.assign(state, { rows, columns, doubts });
       update(null);
     },
     /** Returns the kind of dashboard panel that looks like the chart. */
