@@ -224,6 +224,15 @@ groups:
           summary: 'Pipeline {{ $labels.pipeline }} of {{ $labels.job }} has changed or left out {{ $value }} records or values in 10 minutes.'
           runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
 
+      # The hub repairs pending windows by itself, but the other states need the owner.
+      - alert: GemelloRowsInDoubt
+        expr: max by (job, table, state) (gemello_table_doubtful_ranges{state!="pending"}) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: 'The table {{ $labels.table }} of {{ $labels.job }} has {{ $labels.state }} rows.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
       # Each run of kafka-console-consumer leaves a group behind that nobody reads with again.
       - alert: GemelloConsumerBehind
         expr: max by (job, group, topic) (gemello_consumer_lag_seconds{group!~"console-consumer-.*"}) > 900

@@ -382,6 +382,26 @@ tests:
       - alertname: GemelloPipelineInputAffected
         eval_time: 13m
 
+  - name: one table stays outdated, and another awaits a repair
+    interval: 1m
+    input_series:
+      - series: gemello_table_doubtful_ranges{job="gemello", instance="a:7081", table="costs", state="outdated"}
+        values: 1x70
+      - series: gemello_table_doubtful_ranges{job="gemello", instance="b:7081", table="costs", state="outdated"}
+        values: 1x70
+      - series: gemello_table_doubtful_ranges{job="gemello", instance="a:7081", table="energy", state="pending"}
+        values: 2x70
+    alert_rule_test:
+      - alertname: GemelloRowsInDoubt
+        eval_time: 59m
+      - alertname: GemelloRowsInDoubt
+        eval_time: 61m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: gemello, table: costs, state: outdated}
+            exp_annotations:
+              summary: 'The table costs of gemello has outdated rows.'
+              runbook_url: *runbook
+
   - name: a consumer has stopped
     interval: 1m
     input_series:
