@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/recovery"
 )
 
@@ -65,4 +66,26 @@ func (rn *Runner) CoversInputs(cores []CommittedCore, d *pipelines.Definition) b
 		}
 	}
 	return len(cores) > 0
+}
+
+// AwaitRead waits until a pipeline has committed the records that its sources have now, and with them the marks of the
+// late ones. It gives up when ctx ends, because a pipeline can be far behind.
+func (rn *Runner) AwaitRead(ctx context.Context, name string) {
+	ends := map[string]map[int32]int64{}
+	isBehind := func(core CommittedCore) bool {
+		if rn.catalog.IsShuffle(core.Topic) { // it has no late readings of its own
+			return false
+		}
+		if ends[core.Topic] == nil {
+			ends[core.Topic], _ = rn.Log.Stable(ctx, core.Topic) // without the log, the caller fails anyway
+		}
+		return core.Offset < ends[core.Topic][core.Partition]
+	}
+
+	for ok := true; ok; ok = pause.For(ctx, SwitchPoll) {
+		cores, err := rn.CommittedCores(ctx, func(d *pipelines.Definition) bool { return d.Name == name })
+		if err != nil || !slices.ContainsFunc(cores, isBehind) {
+			return
+		}
+	}
 }

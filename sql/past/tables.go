@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/doubts"
 	"github.com/gemello/gemello/windows/rowid"
 	"github.com/gemello/gemello/windows/rowid/newest"
 )
@@ -21,6 +22,9 @@ import (
 func (r *run) open(source string, f history.Filter, measured windows.Span) (s *history.Snapshot, byWindow bool, err error) {
 	if source == history.Devices || source == syntax.TwinsSource || r.o.AllVersions || r.wanted == 0 {
 		s, err = r.o.Reader.Open(r.ctx, source, f)
+		if err == nil && r.o.AllVersions { // the range then stands for the windows that end in it
+			s.Warnings = s.Doubts.AddWarning(s.Warnings, s.Doubts.Reported(doubts.Selection{Ends: f.Arrived()}))
+		}
 		return s, false, err
 	}
 	o := table.Options{MaxMemory: r.o.MaxMemory / 4, Pace: r.o.Pace} // the share of the workers, which start later

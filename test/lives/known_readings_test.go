@@ -29,9 +29,16 @@ func deletedMeterKeepsWrongScale(l *life, f *finding) bool {
 	}
 }
 
-// Until the next reread, not even a query of devices warns about the readings of a deleted device.
+// Until the next reread, the hub does not know that the readings of a deleted device are stale.
 func deletedMeterDoesNotWarn(l *life, f *finding) bool {
-	return f.Rule == honest && f.reading != nil && l.model.IsOrphan(*f.reading) && l.model.AwaitsReread(*f.reading)
+	isMissed := func(r model.Reading) bool { return l.model.IsOrphan(r) && l.model.AwaitsReread(r) }
+	switch {
+	case f.Rule != honest:
+		return false
+	case f.row != nil:
+		return slices.ContainsFunc(f.row.Readings(), isMissed) && f.row.MayBeStale(f.got)
+	}
+	return f.reading != nil && isMissed(*f.reading)
 }
 
 // The next repair of a window goes back to the twins of that time.
@@ -55,11 +62,12 @@ func twinsHaveNoPast(l *life, f *finding) bool {
 		return f.Rule == quiet && wasDeleted && strings.Contains(f.Text, "older than the twin history")
 	}
 
-	p := wrongRow{Past: *f.row}
-	wasDeleted := func(e model.Event) bool {
-		return e.Gap.Overlaps(p.Window) || p.hasChanged() || len(p.Events(model.Restored)) > 0
+	if f.Rule != curable { // the table knows which rows it has kept
+		return false
 	}
-	if !f.isRight() && (p.beganEarlier() || slices.ContainsFunc(p.Events(model.Recreated), wasDeleted)) {
+
+	p := wrongRow{Past: *f.row}
+	if p.beganEarlier() || len(p.Events(model.Recreated)) > 0 {
 		return true
 	}
 
@@ -67,7 +75,7 @@ func twinsHaveNoPast(l *life, f *finding) bool {
 	hasOtherTwin := func(r model.Reading) bool { return p.IsOrphan(r) || len(p.Devices[r.Device].Moves) > 1 }
 	isTooLate := func(e model.Event) bool { return e.At.Sub(p.Window.From) > 2*p.Retention }
 	lacksVersions := len(p.Events(model.Restored)) > 0 || slices.ContainsFunc(p.Events(model.Repaired), isTooLate)
-	return !f.isRight() && p.neededRepair() && lacksVersions && slices.ContainsFunc(p.Readings(), hasOtherTwin)
+	return p.neededRepair() && lacksVersions && slices.ContainsFunc(p.Readings(), hasOtherTwin)
 }
 
 // An erasure counts as the loss of all earlier readings of its device. So no repair completes an earlier row of that

@@ -130,8 +130,11 @@ func (l *life) wantedTable(name string) table {
 // every row would keep the rule Honest too. state is empty for a missing row.
 func (l *life) checkDoubt(f finding, codes []string, state string) {
 	warns := len(codes) > 0
+
+	// Rows of earlier windows can end at any time, so even the second after a final row may be in doubt.
+	mayHaveNeighbors := warns && l.hasRowsOfOldWindows(f.Table)
 	switch {
-	case state != "" && warns != (state != "final"):
+	case state != "" && warns != (state != "final") && !mayHaveNeighbors:
 		f.Text = fmt.Sprintf("%s has the state %s for %s, and its query warns with %v", f.Table, state, f.row.Key, codes)
 	case warns && !f.row.MayBeDoubted() && !(wrongRow{Past: *f.row}).beganEarlier():
 		f.Text = fmt.Sprintf("nothing has happened to %s of %s, but its query warns with %v", f.row.Key, f.Table, codes)

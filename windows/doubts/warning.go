@@ -30,14 +30,18 @@ const (
 // AddWarning returns some warnings about the table together with that of [Table.Warning]. A warning about marked
 // rows becomes a part of the latter, so that a reader gets one warning about doubtful rows.
 func (t *Table) AddWarning(others []warning.Coded, reported Set) []warning.Coded {
-	w, found := t.Warning(reported)
-	if !found {
-		return others
+	all := slices.Clone(others)
+	marked := slices.IndexFunc(all, func(o warning.Coded) bool { return o.Code == IncompleteRows })
+	if marked >= 0 && !t.Concealed {
+		all[marked].Message += "; gemello pipeline repair computes them again, or keeps them with --accept"
 	}
 
-	all := slices.Clone(others)
-	if at := slices.IndexFunc(all, func(o warning.Coded) bool { return o.Code == IncompleteRows }); at >= 0 {
-		all[at].Message = w.Message + ". Also, " + all[at].Message
+	w, found := t.Warning(reported)
+	switch {
+	case !found:
+		return all
+	case marked >= 0:
+		all[marked].Message = w.Message + ". Also, " + all[marked].Message
 		return all
 	}
 	return append(all, w)

@@ -18,8 +18,12 @@ import (
 	"github.com/gemello/gemello/sql/pipeline"
 )
 
-// describeTimeout bounds the delay that a missing leader adds to the list of pipelines.
-const describeTimeout = time.Second
+const (
+	// describeTimeout bounds the delay that a missing leader adds to the list of pipelines.
+	describeTimeout = time.Second
+	// marksTimeout bounds each of the waits for the marks from before a request. Later marks only add doubt.
+	marksTimeout = 3 * time.Second
+)
 
 // definition returns the stored definition of a pipeline, even if another node has only just stored it.
 func (s *Service) definition(ctx context.Context, name string) (d pipeline.Definition, err error) {
@@ -63,6 +67,8 @@ func (s *Service) Request(ctx context.Context, name string, wanted pipelineapi.R
 		return r, err
 	}
 
+	s.awaitLateReadings(ctx, name)
+
 	action := "repair"
 	switch {
 	case r.Accept:
@@ -82,6 +88,18 @@ func (s *Service) Request(ctx context.Context, name string, wanted pipelineapi.R
 		r.Chain = stored.Chain
 	}
 	return r, nil
+}
+
+// awaitLateReadings gives a pipeline a moment to mark the readings that have just arrived. The request counts those
+// readings, so their marks would otherwise put correct rows in doubt afterwards.
+func (s *Service) awaitLateReadings(ctx context.Context, name string) {
+	if p := s.known.Graph().Pipeline(name); p == nil || p.Repair == 0 {
+		return
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, marksTimeout)
+	defer cancel()
+	s.o.Pipelines.AwaitRead(ctx, name)
 }
 
 // setRange completes and checks the range of a new request.

@@ -62,20 +62,18 @@ func (d *decoded) add(key string, value []byte) (err error) {
 }
 
 // encode returns the stored form of the worker's ledger and tables, by key. A blank ledger needs no record.
-func (w *worker) encode() (values map[string][]byte, err error) {
-	values = map[string][]byte{schedule.KeyPrefix + w.name: nil}
+func (w *worker) encode() (values map[string][]byte, failure error) {
+	key := schedule.KeyPrefix + w.name
+	values = map[string][]byte{key: nil}
 	if !w.ledger.IsBlank() {
-		if values[schedule.KeyPrefix+w.name], err = w.ledger.Encode(); err != nil {
-			return nil, err
-		}
+		values[key], failure = w.ledger.Encode()
 	}
 
 	for _, t := range w.ledger.Tables {
-		if values[t.Key()], err = t.Encode(); err != nil {
-			return nil, err
-		}
+		value, err := t.Encode()
+		values[t.Key()], failure = value, cmp.Or(failure, err)
 	}
-	return values, nil
+	return values, failure
 }
 
 // forget makes the next commit delete a ledger or a table. It requires the lock.

@@ -51,6 +51,7 @@ type Pipelines interface {
 	UsesRepairs() bool
 	EnsureRepairsTopic(ctx context.Context) error
 	Closed(ctx context.Context, name string) (streams.Closure, error)
+	AwaitRead(ctx context.Context, name string)
 	AwaitClosed(ctx context.Context, name string, ends ...windows.Tick) error
 }
 

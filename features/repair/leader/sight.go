@@ -55,7 +55,8 @@ func (s *Service) lookAt(ctx context.Context, t *tables.Table, withMarked bool) 
 	}
 
 	if !t.Known {
-		if sight.Replaced, err = replacedAt(ctx, place.Options.Reader, t.Topic); err != nil {
+		sight.Replaced, err = replacedAt(ctx, place.Options.Reader, t.Topic)
+		if err != nil {
 			return sight, err
 		}
 	}

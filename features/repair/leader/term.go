@@ -263,6 +263,12 @@ func (t *term) change(ctx context.Context, c call) error {
 		return err
 	}
 
+	if c.Op == opRequest {
+		limited, cancel := context.WithTimeout(ctx, marksTimeout)
+		defer cancel()
+		_ = t.awaitMarks(limited) // see marksTimeout
+	}
+
 	return t.locked(func() error {
 		w := t.worker(c.Pipeline)
 		switch {

@@ -136,7 +136,8 @@ func (u *upkeep) look(ctx context.Context) (err error) {
 
 	u.ids = map[string]string{}
 	for _, topic := range u.topics {
-		if u.ids[topic], err = w.topicID(ctx, topic); err != nil {
+		u.ids[topic], err = w.topicID(ctx, topic)
+		if err != nil {
 			return err
 		}
 	}
@@ -161,12 +162,14 @@ func (u *upkeep) lookAtRows(ctx context.Context) (err error) {
 	u.sights, u.inherited = map[string]tables.Sight{}, map[string]doubts.Set{}
 	for i := range u.lookers {
 		t := &u.lookers[i]
-		if u.sights[t.Topic], err = w.lookAt(ctx, t, len(u.requests) > 0); err != nil {
+		u.sights[t.Topic], err = w.lookAt(ctx, t, len(u.requests) > 0)
+		if err != nil {
 			return err
 		}
 
 		if accepts {
-			if u.inherited[t.Topic], err = w.inheritedBy(ctx, t); err != nil {
+			u.inherited[t.Topic], err = w.inheritedBy(ctx, t)
+			if err != nil {
 				return err
 			}
 		}

@@ -24,9 +24,8 @@ type SeenType struct {
 
 // HasSeen reports whether [Table.SeeTypes] would change nothing.
 func (t *Table) HasSeen(uses []pastsql.TypeUse) bool {
-	return maps.EqualFunc(t.Types, t.seen(uses), func(a, b SeenType) bool {
-		return a.Stale == b.Stale && slices.Equal(a.Drivers, b.Drivers)
-	}) && len(t.unawaited(uses)) == 0
+	isSame := func(a, b SeenType) bool { return a.Stale == b.Stale && slices.Equal(a.Drivers, b.Drivers) }
+	return maps.EqualFunc(t.Types, t.seen(uses), isSame) && len(t.unawaited(uses)) == 0
 }
 
 // seen returns the next value of Table.Types. A deleted type changes no reading, so it keeps its drivers for a
@@ -44,7 +43,9 @@ func (t *Table) seen(uses []pastsql.TypeUse) map[string]SeenType {
 	for _, use := range uses {
 		seen := SeenType{Drivers: use.Drivers}
 		if !use.Arrived.IsEmpty() {
-			seen.Stale = crc32.ChecksumIEEE(fmt.Append(nil, use.Arrived, use.Measured, use.Devices)) | 1
+			// A repair can move the beginning of the table back among the stale readings.
+			begin := t.awaiting(use).Span().After
+			seen.Stale = crc32.ChecksumIEEE(fmt.Append(nil, use.Arrived, use.Measured, use.Devices, begin)) | 1
 		}
 		all[use.Name] = seen
 	}
@@ -106,10 +107,15 @@ func (t *Table) seeExpired(use pastsql.TypeUse, hasChanged bool, oldest, now win
 	}, now)
 }
 
+// awaiting returns the windows that can have counted the stale readings of a type, whatever their devices.
+func (t *Table) awaiting(use pastsql.TypeUse) doubts.Set {
+	return t.Past(t.Affected(t.Output.InputOf(use.Arrived, use.Measured)))
+}
+
 // seeStale replaces the windows that await the reread of a type, and returns those that no longer do.
 func (t *Table) seeStale(use pastsql.TypeUse, hasChanged bool, now windows.Tick) doubts.Set {
 	cause := reasons.Reason{Code: reasons.NeedsReread, Subject: use.Name}
-	awaiting := forDevices(t.Past(t.Affected(t.Output.InputOf(use.Arrived, use.Measured))), use.Devices)
+	awaiting := forDevices(t.awaiting(use), use.Devices)
 	if !hasChanged { // the owner has accepted those readings before
 		awaiting = awaiting.Without(t.Entries.Where(func(e doubts.Entry) bool { return e.Accepted && e.Cause == cause })).OnGrid(t.Grid())
 	}

@@ -73,7 +73,7 @@ func (x *Index) Warnings(topic string) (all []warning.Coded) {
 			all = append(all, warning.Coded{Code: code, Message: fmt.Sprintf(text, rows, topic)})
 		}
 	}
-	add(x.Incomplete, doubts.IncompleteRows, "the range includes %s of %s that the pipeline has marked as incomplete, because some input was missing; gemello pipeline repair computes them again, or keeps them with --accept")
+	add(x.Incomplete, doubts.IncompleteRows, "the range includes %s of %s that the pipeline has marked as incomplete, because some input was missing")
 	add(x.Doubtful, RowVersions, "a window may count more than once: the hub cannot tell which earlier versions %s of %s should replace, because rows of earlier releases and fanned-out rows have no identity")
 	add(x.Moved, RowVersions, "the range lacks %s of %s whose corrected version is outside the range, because rows of earlier releases go by their arrival time; choose a longer range")
 	add(x.Presumed, PresumedRevisions, "the result leaves out %s of %s, because a later record with the same key and datetimes has the headers kind: update and rev; "+
