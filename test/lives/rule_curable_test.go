@@ -21,6 +21,11 @@ func (l *life) checkCurable(left []doubt) {
 			continue
 		}
 
+		// The hub has the remedy's order, and waits for a window to close.
+		if d.row != nil && d.isRight() && slices.Equal(d.codes, []string{"pendingRows"}) && l.hasRowsOfOldWindows(d.Table) {
+			continue
+		}
+
 		d.Rule = curable
 		d.Text = fmt.Sprintf("after the advised commands, %s; its query still warns with %v", d.Text, d.codes)
 		l.find(d.finding)

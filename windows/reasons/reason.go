@@ -31,10 +31,11 @@ const (
 
 // Rows have lost input, or are gone. These codes are the causes of doubts too. All later codes are obstacles.
 const (
-	InputLost     Code = "input-lost"
-	MarkedRows    Code = "marked-rows"
-	Restored      Code = "restored"
-	TopicReplaced Code = "topic-replaced"
+	InputLost      Code = "input-lost"
+	MarkedRows     Code = "marked-rows"
+	Restored       Code = "restored"
+	TopicReplaced  Code = "topic-replaced"
+	SourceRefilled Code = "source-refilled"
 )
 
 // Records of a source are gone.
@@ -109,4 +110,6 @@ func (r Reason) MayPass() bool {
 }
 
 // LosesRows reports whether the code is the cause of a doubt about rows that are gone, or were never written.
-func (c Code) LosesRows() bool { return c == InputLost || c == Restored || c == TopicReplaced }
+func (c Code) LosesRows() bool {
+	return c == InputLost || c == Restored || c == TopicReplaced || c == SourceRefilled
+}

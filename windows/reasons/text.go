@@ -16,10 +16,11 @@ var texts = map[Code]string{
 	KeptEarlier:     "they needed a repair before the upgrade",
 	SourceCorrected: "rows of the source were corrected",
 
-	InputLost:     "retention deleted input before the pipeline had read it",
-	MarkedRows:    "some input was missing when they were computed",
-	Restored:      "the hub was restored from a backup without them",
-	TopicReplaced: "the topic was created again without them",
+	InputLost:      "retention deleted input before the pipeline had read it",
+	MarkedRows:     "some input was missing when they were computed",
+	Restored:       "the hub was restored from a backup without them",
+	SourceRefilled: "the source lacked rows then, which a repair has put back since",
+	TopicReplaced:  "the topic was created again without them",
 
 	LostFromLog:      "the log has deleted records that no history keeps",
 	LostToExpiry:     "records have expired from the history",

@@ -140,6 +140,9 @@ func (c repairCommand) run(ctx context.Context, request map[string]any) error {
 		outcome.Followers = append(outcome.Followers, next)
 	}
 
+	if outcome.Doubtful && !outcome.Accept && ctx.Err() == nil {
+		c.printOtherRemedies(ctx)
+	}
 	if c.JSON && outcome.State != pipelineapi.RepairRunning {
 		return cmp.Or(c.PrintJSON(outcome), failure)
 	}

@@ -2,6 +2,7 @@ package pipelinecmd
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"io"
 	"strconv"
@@ -11,6 +12,7 @@ import (
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/plural"
+	"github.com/gemello/gemello/windows/doubts"
 )
 
 // print writes the warnings of a request that has ended, and its result unless the command prints JSON.
@@ -32,6 +34,23 @@ func (c repairCommand) print(r *pipelineapi.Repair) error {
 		return err
 	}
 	return printTotals(c.App.Stdout, r.Totals)
+}
+
+// printOtherRemedies names the doubts that a repair of this pipeline cannot end, because another command comes first.
+func (c repairCommand) printOtherRemedies(ctx context.Context) {
+	var p pipelineapi.Pipeline
+	if c.client.Call(ctx, "GET", pipelinePath(c.name), nil, nil, nil, &p) != nil {
+		return // the repair itself has ended, and queries still warn
+	}
+
+	named := map[string]bool{}
+	for _, d := range p.Doubts {
+		comesFirst := d.Remedy == string(doubts.Reread) || (d.Pipeline != c.name && d.Remedy == string(doubts.Repair))
+		if comesFirst && !named[d.Command] {
+			named[d.Command] = true
+			fmt.Fprintf(c.App.Stderr, "%s: warning: some rows stay %s, because %s; first run '%s'\n", c.name, d.State, config.OneLine(d.Reason), d.Command)
+		}
+	}
 }
 
 func summaryOf(r *pipelineapi.Repair) string {

@@ -39,7 +39,8 @@ type attempt struct {
 	closure    streams.Closure
 	piece      schedule.Piece
 	guards     map[string]*tables.Guard // by result topic
-	missing    map[string]doubts.Set    // see [recompute.Options.Missing]
+	missing    map[string]doubts.Set    // see [recompute.Options]
+	unlisted   []string
 
 	took time.Duration
 	// The rows for the next commit, with their size and their numbers.
@@ -50,7 +51,7 @@ type attempt struct {
 
 // begin takes what the piece needs of the tables. It requires the lock.
 func (a *attempt) begin() {
-	a.missing = a.worker.missingRows()
+	a.missing, a.unlisted = a.worker.missingRows()
 	a.guards = map[string]*tables.Guard{}
 	for _, t := range a.worker.ledger.Tables {
 		if t.Output != nil {
@@ -182,6 +183,9 @@ func (a *attempt) awaitTopics(ctx context.Context, compiled *recompute.Pipeline)
 	}
 
 	for topic := range a.missing {
+		if slices.Contains(a.unlisted, topic) { // no repair writes it
+			continue
+		}
 		if err := awaitReadable(ctx, a.worker.o.Log, topic); err != nil {
 			return err
 		}
@@ -199,6 +203,7 @@ func (a *attempt) options(place *pastsql.RepairPlace) recompute.Options {
 		Stamp:    a.closure.Stamp,
 		Followed: a.closure.Followed,
 		Missing:  a.missing,
+		Unlisted: a.unlisted,
 		Writers:  w.writers(),
 	}
 

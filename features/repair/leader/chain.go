@@ -28,43 +28,72 @@ func (t *term) tablesOf(topic string) (found []*tables.Table) {
 	return found
 }
 
-// sourceTables returns the tables that the worker's pipeline reads.
+// sourceTables returns the tables that the worker's pipeline reads, also through pipelines without windows.
 func (w *worker) sourceTables() (found []*tables.Table) {
+	var topics []string
 	for _, own := range w.ledger.Tables {
-		if own.Output == nil {
-			continue
+		if own.Output != nil {
+			topics = append(topics, own.Output.Sources()...)
 		}
-		for _, topic := range own.Output.Sources() {
-			found = append(found, w.tablesOf(topic)...)
+	}
+
+	for i := 0; i < len(topics); i++ { // the list grows, but has each topic once
+		found = append(found, w.tablesOf(topics[i])...)
+		for _, writer := range w.known.Graph().Writers(topics[i]) {
+			if !writer.Windowed {
+				topics = append(topics, slices.DeleteFunc(writer.Sources(), func(topic string) bool { return slices.Contains(topics, topic) })...)
+			}
 		}
 	}
 	return found
 }
 
-// missingRows returns [recompute.Options.Missing].
-func (w *worker) missingRows() map[string]doubts.Set {
-	missing := map[string]doubts.Set{}
+// missingRows returns [recompute.Options.Missing] and [recompute.Options.Unlisted].
+func (w *worker) missingRows() (missing map[string]doubts.Set, unlisted []string) {
+	missing = map[string]doubts.Set{}
 	for _, own := range w.ledger.Tables {
 		if own.Output == nil {
 			continue
 		}
 
 		for _, topic := range own.Output.Sources() {
-			sources := w.tablesOf(topic)
-			hasNoTable := func(o *graph.Output) bool {
-				return !slices.ContainsFunc(sources, func(t *tables.Table) bool { return t.Pipeline == o.Pipeline.Name })
-			}
-			if slices.ContainsFunc(w.known.Graph().Writers(topic), hasNoTable) { // only the history knows what the topic has lost
-				continue
-			}
-
-			for _, source := range sources {
-				lacking := own.Output.Events(topic, source.Layout, source.Entries.Where(doubts.Entry.LacksRows))
-				missing[topic] = append(missing[topic], lacking...)
+			missing[topic] = append(missing[topic], w.missingInput(own.Output, topic, map[*graph.Output]bool{})...)
+			if !w.listsItsLosses(topic) {
+				unlisted = append(unlisted, topic)
 			}
 		}
 	}
-	return missing
+	return missing, unlisted
+}
+
+// missingInput returns the event times of the rows that an output lacks in one of its sources.
+func (t *term) missingInput(o *graph.Output, topic string, seen map[*graph.Output]bool) (events doubts.Set) {
+	for _, source := range t.tablesOf(topic) {
+		events = append(events, o.Events(topic, source.Layout, source.Entries.Where(doubts.Entry.LacksRows))...)
+	}
+
+	// A pipeline without windows lacks the rows that its own sources lack.
+	for _, writer := range t.known.Graph().Writers(topic) {
+		if writer.Windowed || seen[writer] {
+			continue
+		}
+		seen[writer] = true
+
+		for _, earlier := range writer.Sources() {
+			rows := t.missingInput(writer, earlier, seen).Changed(func(e *doubts.Entry) { e.Ends = writer.Affected(e.Ends) })
+			events = append(events, o.Events(topic, writer.Layout, rows)...)
+		}
+	}
+	return events
+}
+
+// listsItsLosses reports whether the tables of a topic know all rows that it has lost with an earlier topic.
+func (t *term) listsItsLosses(topic string) bool {
+	known := t.tablesOf(topic)
+	isUnknown := func(o *graph.Output) bool {
+		return !o.Windowed || !slices.ContainsFunc(known, func(table *tables.Table) bool { return table.Output == o })
+	}
+	return len(known) > 0 && !slices.ContainsFunc(t.known.Graph().Writers(topic), isUnknown)
 }
 
 // holesIn returns the rows that restores by an earlier release have taken from a topic.
@@ -115,27 +144,27 @@ func (w *worker) awaitsChain(r *schedule.Request) bool {
 func (w *worker) passOn(source *tables.Table, repair tables.Repair, written, cured doubts.Set) {
 	for _, o := range w.known.Graph().Readers(source.Topic) {
 		follows := o.Pipeline.Repair > 0
-		isRemedy := repair == tables.Remedy && o.Pipeline.Plan != nil
-
-		changed := cured
-		if isRemedy {
-			changed = written
-		}
-		if len(changed) == 0 || !o.Windowed || (follows && !isRemedy) {
+		changed, cause := cured, reasons.SourceRefilled
+		if getsRemedy := repair == tables.Remedy && o.Pipeline.Plan != nil; getsRemedy {
+			changed, cause = written, reasons.SourceCorrected
+		} else if follows {
 			continue
 		}
 
+		if len(changed) == 0 {
+			continue
+		}
 		reader := w.worker(o.Pipeline.Name)
-		if reader == nil || reader.ledger.Table(o.Topic) == nil {
-			continue // the reader has just been deleted or changed
+		if reader == nil || reader.deleted {
+			continue
 		}
 
-		ends, table := o.Derive(source.Topic, source.Layout, changed), reader.ledger.Table(o.Topic)
+		ends, table := o.Derive(source.Topic, source.Layout, changed), reader.tableFor(o)
 		if follows {
 			table.Reopen(ends, windows.TickOf(w.now()))
 			reader.enqueue(ends)
 		} else {
-			table.Add(ends, reasons.Reason{Code: reasons.SourceCorrected}, windows.TickOf(w.now()))
+			table.Add(ends, reasons.Reason{Code: cause}, windows.TickOf(w.now()))
 		}
 		reader.changed = true
 		pause.Wake(reader.wake)

@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/features/repair/graph"
 	"github.com/gemello/gemello/features/repair/schedule"
 	"github.com/gemello/gemello/features/repair/tables"
 	"github.com/gemello/gemello/internal/pause"
@@ -120,11 +121,19 @@ func (w *worker) followOutputs() {
 	}
 
 	for _, o := range p.Outputs {
-		if o.Windowed && w.ledger.Table(o.Topic) == nil {
-			w.ledger.Tables = append(w.ledger.Tables, tables.New(o))
-			w.changed = true
+		if o.Windowed { // any other output needs a table only if its source has lost rows
+			w.tableFor(o)
 		}
 	}
+}
+
+// tableFor returns the table of an output, which it adds if there is none.
+func (w *worker) tableFor(o *graph.Output) *tables.Table {
+	if w.ledger.Table(o.Topic) == nil {
+		w.ledger.Tables = append(w.ledger.Tables, tables.New(o))
+		w.changed = true
+	}
+	return w.ledger.Table(o.Topic)
 }
 
 // retire ends the work of a deleted pipeline. Its tables stay for as long as the hub keeps its stamps.

@@ -40,9 +40,10 @@ func (t *Table) Frozen() doubts.Set {
 
 // Guard says which windows a piece must leave alone. It is immutable, so the piece can use it without a lock.
 type Guard struct {
-	frozen, wanted doubts.Set
-	frozenIndex    doubts.Index
-	wantedIndex    doubts.Index
+	frozen   doubts.Set // are left alone, unless they are wanted
+	awaiting doubts.Set // are left alone in any case
+
+	frozenIndex, wantedIndex, awaitingIndex doubts.Index
 }
 
 // BeginPiece must be called before a piece reads anything.
@@ -54,12 +55,16 @@ func (t *Table) BeginPiece(repair Repair) *Guard {
 	case Automatic:
 		g.frozen = t.Frozen()
 	case Remedy:
-		g.wanted = t.Curable()
-		g.frozen = t.Entries.Where(doubts.Entry.IsAccepted).Without(g.wanted)
+		wanted := t.Curable()
+		g.wantedIndex = wanted.Index()
+		g.frozen = t.Entries.Where(doubts.Entry.IsAccepted).Without(wanted)
+
+		// Before the reread, a query with a renamed field would count only the new readings.
+		g.awaiting = t.Entries.Where(func(e doubts.Entry) bool { return e.IsOpen() && e.AwaitsReread() })
 	case Range:
 	}
 
-	g.frozenIndex, g.wantedIndex = g.frozen.Index(), g.wanted.Index()
+	g.frozenIndex, g.awaitingIndex = g.frozen.Index(), g.awaiting.Index()
 	return g
 }
 
@@ -67,7 +72,8 @@ func (t *Table) BeginPiece(repair Repair) *Guard {
 func (g *Guard) Skips(device string, ends windows.Span) bool {
 	// A set cannot leave out one device, so an entry for all devices can still have a wanted window.
 	isWanted := device != "" && ends.First() == ends.Last() && g.wantedIndex.Overlaps(device, ends)
-	return !isWanted && g.frozenIndex.Overlaps(device, ends)
+	isFrozen := !isWanted && g.frozenIndex.Overlaps(device, ends)
+	return isFrozen || g.awaitingIndex.Overlaps(device, ends)
 }
 
 // Settle removes the windows that a finished piece has computed, and adds what it has found out.
@@ -86,8 +92,8 @@ func (t *Table) Settle(p Piece, g *Guard, found recompute.Findings, now windows.
 	skipped, tried := touched.Common(g.frozen), touched.Without(g.frozen)
 	if p.Repair == Remedy { // it has tried all open entries, also within an accepted entry for all devices
 		accepted := touched.Where(doubts.Entry.IsAccepted)
-		skipped = accepted.Common(g.frozen)
-		tried = slices.Concat(touched.Where(doubts.Entry.IsOpen), accepted.Without(g.frozen))
+		skipped = slices.Concat(accepted.Common(g.frozen), touched.Common(g.awaiting))
+		tried = slices.Concat(touched.Where(doubts.Entry.IsOpen), accepted.Without(g.frozen)).Without(g.awaiting)
 	}
 
 	obstacles := slices.Concat(found.Kept, found.Lacking.Without(found.Kept))

@@ -71,7 +71,8 @@ func (r *repair) noteLossOfLeaf(out *output, leaf *sql.Query, loss history.Loss)
 	d := &r.definition
 
 	// The writer of the topic knows which rows it has not put back.
-	if _, known := r.o.Missing[leaf.Source]; known && loss.Reason == reasons.LostWithTopic {
+	_, hasSet := r.o.Missing[leaf.Source]
+	if isListed := hasSet && !slices.Contains(r.o.Unlisted, leaf.Source); isListed && loss.Reason == reasons.LostWithTopic {
 		return
 	}
 

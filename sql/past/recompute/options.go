@@ -50,6 +50,8 @@ type Options struct {
 	// Missing has the event times of the rows that the writers of some sources know to be missing, by topic. Such
 	// a set takes the place of what the source has lost with an earlier topic, because a writer can put rows back.
 	Missing map[string]doubts.Set
+	// Unlisted are the exceptions: the topics whose set is only an addition.
+	Unlisted []string
 	// Now gives the new rows their version.
 	Now time.Time
 	// Stamp is that of the pipeline's current run. The new rows get a greater version even if Now is behind.
