@@ -103,6 +103,7 @@ func (t *Table) Settle(p Piece, g *Guard, found recompute.Findings, now windows.
 		skipped,
 		hindered(tried, obstacles),
 		touched.Where(doubts.Entry.IsAccepted).Common(found.Marked),
+		t.rewrittenStale(found.Written, now),
 		t.fresh,
 	)
 	t.set(left)
@@ -121,6 +122,13 @@ func (t *Table) Settle(p Piece, g *Guard, found recompute.Findings, now windows.
 	if len(found.Written) > 0 {
 		t.Begin = min(t.Begin, found.Written.Span().After)
 	}
+}
+
+// rewrittenStale returns new entries for written rows whose stale readings the owner has accepted. The owner has
+// agreed to the earlier rows, and not to these.
+func (t *Table) rewrittenStale(written doubts.Set, now windows.Tick) doubts.Set {
+	stale := t.Entries.Where(func(e doubts.Entry) bool { return e.Accepted && e.AwaitsReread() })
+	return stale.Common(written).Changed(func(e *doubts.Entry) { e.Accepted, e.Since = false, now })
 }
 
 // keepPending keeps the pending windows in doubt that an automatic piece could not compute.

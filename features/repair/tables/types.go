@@ -58,7 +58,7 @@ func (t *Table) seen(uses []pastsql.TypeUse) map[string]SeenType {
 func (t *Table) unawaited(uses []pastsql.TypeUse) doubts.Set {
 	return t.Entries.Where(func(e doubts.Entry) bool {
 		isStale := func(use pastsql.TypeUse) bool { return use.Name == e.Cause.Subject && !use.Arrived.IsEmpty() }
-		return e.AwaitsReread() && e.IsOpen() && !slices.ContainsFunc(uses, isStale)
+		return e.AwaitsReread() && !slices.ContainsFunc(uses, isStale)
 	})
 }
 
@@ -84,9 +84,11 @@ func (t *Table) SeeTypes(uses []pastsql.TypeUse, oldest, now windows.Tick) (pend
 	t.Types = next
 
 	ended := t.unawaited(uses)
-	t.Entries = t.Entries.Where(func(e doubts.Entry) bool { return !slices.Contains(ended, e) })
+	stillAccepted := ended.Where(doubts.Entry.IsAccepted).Changed(func(e *doubts.Entry) { e.Cause.Code = reasons.DriverChanged })
+	t.set(slices.Concat(t.without(ended), stillAccepted))
+
 	t.fresh = t.fresh.Where(func(e doubts.Entry) bool { return !e.AwaitsReread() }) // Settle keeps those anyway
-	return append(pending, ended...)
+	return append(pending, ended.Where(doubts.Entry.IsOpen)...)
 }
 
 // seeExpired makes the windows outdated that a changed driver may concern, but no reread can reach.
