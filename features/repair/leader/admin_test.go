@@ -101,19 +101,22 @@ func TestConcurrentRequestsAreStoredOrRefused(t *testing.T) {
 
 func TestKeptRowsAreRemarkedDownAChain(t *testing.T) {
 	inRig(t, func(t *testing.T, r *rig) {
+		r.defineOver("reader", "a_rows", "TumblingWindow(day, 1)", 0)
+		r.define("unrelated", "TumblingWindow(hour, 1)")
 		n := r.lead()
-		n.request("a", between(0, 1))
+		r.markLate("a", "d1", 3)
 		r.next().end(recompute.ErrTooLarge)
+		r.expectDoubts("a_rows", "d1 3-3 outdated input-changed too-large")
 
-		list := []pipelineapi.Pipeline{{Source: "devices"}, {Source: "a_rows"}, {Source: "devices"}}
+		list := make([]pipelineapi.Pipeline, 3)
 		for i, name := range []string{"a", "reader", "unrelated"} {
 			list[i].Name = name
 		}
 		n.Describe(t.Context(), list)
 
 		for i, want := range []int{1, 1, 0} {
-			if len(list[i].Remarks) != want {
-				t.Errorf("%s has the remarks %q", list[i].Name, list[i].Remarks)
+			if len(list[i].Remarks) != want || len(list[i].Doubts) != want {
+				t.Errorf("%s has the remarks %q and the doubts %+v", list[i].Name, list[i].Remarks, list[i].Doubts)
 			}
 		}
 	})

@@ -63,7 +63,10 @@ func TestALargePieceIsSplitAndALargeWindowIsReported(t *testing.T) {
 		r.expectPiece(1, 1).end(recompute.ErrTooLarge)
 		r.expectPiece(2, 4).end(nil)
 
-		want := pipelineapi.KeptRows{Reason: reasons.Reason{Code: reasons.TooLarge}.Text(), From: hour(1).Time(), To: hour(1).Time(), At: n.now()}
+		want := pipelineapi.KeptRows{
+			Reason: reasons.Reason{Code: reasons.TooLarge}.Text(), Code: string(reasons.TooLarge),
+			From: hour(1).Time(), To: hour(1).Time(), At: n.now(),
+		}
 		if kept := n.expectState(id, pipelineapi.RepairDone).Kept; len(kept) != 1 || kept[0] != want {
 			t.Errorf("the reports are %+v, want %+v", kept, want)
 		}

@@ -2,10 +2,12 @@ package leader
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -16,16 +18,20 @@ import (
 	"github.com/gemello/gemello/actors/partition/marks"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams"
-	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/features/repair/follower"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/history/historytest"
 	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/sql/past/recompute"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/test/lives/memnet"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/doubts"
+	"github.com/gemello/gemello/windows/reasons"
 )
 
 const hubName, settingsTopic = "hub", "hub.settings"
@@ -41,6 +47,7 @@ type rig struct {
 	t            *testing.T
 	log          *eventlog.Log
 	settings     *settings.Settings
+	follower     *follower.Follower
 	pipelines    *fakePipelines
 	cores        *eventlog.Term // writes the marks
 	marked       int            // how often it has done so
@@ -53,6 +60,7 @@ func inRig(t *testing.T, test func(t *testing.T, r *rig)) {
 		r := &rig{t: t, pipelines: &fakePipelines{closed: hour(200)}, computations: make(chan *computation)}
 		r.openLog()
 		r.openSettings()
+		r.openFollower()
 		r.define("a", "TumblingWindow(hour, 1)")
 		test(t, r)
 	})
@@ -95,15 +103,67 @@ func (r *rig) openSettings() {
 // define stores a pipeline that counts the readings of each device in some windows.
 func (r *rig) define(name, window string) {
 	r.t.Helper()
+	r.defineOver(name, "devices", window, 0)
+}
+
+// defineOver is like define, for any source and with the setting repair.
+func (r *rig) defineOver(name, source, window string, repair windows.Tick) {
+	r.t.Helper()
 	d := pipeline.Default()
-	d.Name = name
-	d.Query = "SELECT deviceId, COUNT(*) AS n INTO " + name + "_rows FROM devices TIMESTAMP BY at GROUP BY deviceId, " + window
+	d.Name, d.Repair = name, repair
+	d.Query = "SELECT deviceId, System.Timestamp() AS at, COUNT(*) AS n INTO " + name + "_rows FROM " + source + " TIMESTAMP BY at GROUP BY deviceId, " + window
 	entry, err := settings.PipelineEntry(d)
 	r.must(err)
 
 	r.must(r.log.EnsureTopics(r.t.Context(), eventlog.TopicSpec{Name: name + "_rows", Partitions: 1}))
 	r.must(r.settings.Put(r.t.Context(), entry))
 	synctest.Wait()
+}
+
+// stamp changes the stamps of a pipeline, whose rows begin after the hour 0.
+func (r *rig) stamp(name string, change func(*settings.Stamps)) {
+	r.t.Helper()
+	stamps := settings.ParseStamps(r.settings.Get(settings.PipelineStamps + name))
+	stamps.Advance(time.Now())
+	stamps.RowsAfter = new(hour(0))
+	change(&stamps)
+
+	entry, err := stamps.Entry(name)
+	r.must(err)
+	r.must(r.settings.Put(r.t.Context(), entry))
+	synctest.Wait()
+}
+
+// openFollower starts the node's copy of the doubtful windows, which outlasts all leaders.
+func (r *rig) openFollower() {
+	r.must(r.settings.Put(r.t.Context(), settings.TopicClaim(hubName, eventlog.RepairsTopic(hubName).Name)))
+	r.follower = follower.New(follower.Options{Log: r.log, Hub: hubName, Settings: r.settings, Now: time.Now, Logger: slog.New(slog.DiscardHandler)})
+
+	var following sync.WaitGroup
+	following.Go(func() { r.follower.Run(r.t.Context()) })
+	r.t.Cleanup(following.Wait)
+}
+
+// expectDoubts compares the open entries that a reader of a topic sees with lines such as
+// "d1 1-2 outdated query-changed", in which the numbers are hours.
+func (r *rig) expectDoubts(topic string, want ...string) {
+	r.t.Helper()
+	r.must(r.follower.CatchUp(r.t.Context()))
+	table, err := r.follower.Of(r.t.Context(), topic)
+	r.must(err)
+
+	var got []string
+	for _, w := range table.Writers {
+		for _, e := range w.Entries.Where(doubts.Entry.IsOpen) {
+			first, last := (e.Ends.After+windows.Hour-hour(0))/windows.Hour, (e.Ends.Last()-hour(0))/windows.Hour
+			line := fmt.Sprintf("%s %d-%d %s %s %s", e.Device, first, last, e.State, e.Cause.Code, e.Obstacle.Code)
+			got = append(got, strings.Join(strings.Fields(line), " "))
+		}
+	}
+	slices.Sort(got)
+	if !slices.Equal(got, want) {
+		r.t.Errorf("%s has the doubts %q, want %q", topic, got, want)
+	}
 }
 
 // node is a service that leads.
@@ -116,7 +176,8 @@ type node struct {
 // lead starts a leader.
 func (r *rig) lead() *node {
 	s := New(Options{
-		Log: r.log, Hub: hubName, Settings: r.settings, Pipelines: r.pipelines, Past: fakePast{},
+		Log: r.log, Hub: hubName, Settings: r.settings, Pipelines: r.pipelines, Past: fakePast{}, Doubts: r.follower,
+		TypeUses: func(func(string) bool) []pastsql.TypeUse { return nil },
 		Compile: func(_ context.Context, d pipeline.Definition) (*recompute.Pipeline, error) {
 			return recompute.Compile(d, recompute.CompileOptions{})
 		},
@@ -178,9 +239,14 @@ func (r *rig) store(key string, value []byte) {
 // markLate marks a late reading in the window that ends at an hour.
 func (r *rig) markLate(name, deviceID string, end int) {
 	r.t.Helper()
+	r.mark(name, deviceID, end, "")
+}
+
+func (r *rig) mark(name, deviceID string, end int, cause reasons.Code) {
+	r.t.Helper()
 	at := hour(end) - windows.Minute
 	r.marked++
-	r.store(marks.Encode(strconv.Itoa(r.marked), []marks.Mark{{Pipeline: name, Device: deviceID, Events: windows.Instant(at)}}))
+	r.store(marks.Encode(strconv.Itoa(r.marked), []marks.Mark{{Pipeline: name, Device: deviceID, Events: windows.Instant(at), Cause: cause}}))
 }
 
 // expectKeys checks which keys of a topic have a value.
@@ -212,7 +278,8 @@ type computation struct {
 	options recompute.Options
 	emit    func(recompute.Change) error
 
-	outcome recompute.Outcome // that the call returns
+	outcome recompute.Outcome  // that the call returns
+	found   recompute.Findings // about the topic; the call adds what it has computed
 	ended   chan error
 }
 
@@ -226,6 +293,8 @@ func (r *rig) compute(p *recompute.Pipeline, ctx context.Context, piece recomput
 
 	select {
 	case err := <-c.ended:
+		c.found.Computed = windows.Span{After: piece.Ends.After, Until: max(piece.Ends.Until, c.outcome.LastEnd)}
+		c.outcome.Tables = map[string]recompute.Findings{c.topic: c.found}
 		return c.outcome, err
 	case <-ctx.Done():
 		return recompute.Outcome{}, ctx.Err()
@@ -289,24 +358,13 @@ type fakePipelines struct {
 }
 
 func (*fakePipelines) UsesRepairs() bool                        { return true }
+func (*fakePipelines) AwaitRead(context.Context, string)        {}
 func (*fakePipelines) EnsureRepairsTopic(context.Context) error { return nil }
 
-func (*fakePipelines) Repairables() ([]catalog.Repairable, error) {
-	writer := catalog.Repairable{Results: []string{"a_rows"}}
-	writer.Name = "a"
-	return []catalog.Repairable{writer}, nil
-}
-
-// Closed lets the pipeline "reader" follow the pipeline "a".
-func (f *fakePipelines) Closed(_ context.Context, name string) (streams.Closure, error) {
+func (f *fakePipelines) Closed(context.Context, string) (streams.Closure, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-
-	closure := streams.Closure{Closed: f.closed, Due: windows.TickOf(time.Now())}
-	if name == "reader" {
-		closure.Writers = map[string]string{"a_rows": "a"}
-	}
-	return closure, nil
+	return streams.Closure{Closed: f.closed, Due: windows.TickOf(time.Now())}, nil
 }
 
 func (f *fakePipelines) AwaitClosed(_ context.Context, _ string, ends ...windows.Tick) error {
@@ -323,11 +381,11 @@ func (f *fakePipelines) closeAwaited() {
 	f.closed = f.awaited
 }
 
-// fakePast always has a place for a repair.
+// fakePast always has a place for a repair, and no records.
 type fakePast struct{ pastsql.Repairs }
 
 func (fakePast) AdmitRepair(context.Context, bool) (*pastsql.RepairPlace, error) {
-	return &pastsql.RepairPlace{Release: func() {}}, nil
+	return &pastsql.RepairPlace{Options: past.Options{Reader: &historytest.Reader{}}, Release: func() {}}, nil
 }
 
 func (fakePast) Keeps(_ context.Context, topic string) (pastsql.Kept, error) {

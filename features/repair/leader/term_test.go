@@ -20,7 +20,7 @@ func TestAMarkEndsWithItsRows(t *testing.T) {
 
 		c.end(nil)
 		r.expectKeys("a_rows", "d1")
-		r.expectKeys(n.topic, "s/a")
+		r.expectKeys(n.topic, "d/a_rows/a", "s/a")
 		if s := n.status("a"); s.Repairs != 1 || s.Added != 1 || s.Due != 0 {
 			t.Errorf("the status is %+v", s)
 		}
@@ -56,7 +56,7 @@ func TestAMarkOutlastsLeadersAsARecordAndInTheLedger(t *testing.T) {
 
 		n = r.lead()
 		r.expectPiece(3, 3, "d1").end(errors.New("broken"))
-		r.expectKeys(n.topic, "s/a")
+		r.expectKeys(n.topic, "d/a_rows/a", "s/a")
 		n.stop()
 
 		n = r.lead()
@@ -98,7 +98,7 @@ func TestALedgerOfAnUnknownVersionStopsTheRepairs(t *testing.T) {
 	})
 }
 
-func TestADeletedPipelineLeavesNothing(t *testing.T) {
+func TestADeletedPipelineWithoutStampsLeavesNothing(t *testing.T) {
 	inRig(t, func(t *testing.T, r *rig) {
 		n := r.lead()
 		n.request("a", between(0, 2))

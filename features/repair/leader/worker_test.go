@@ -56,9 +56,9 @@ func TestAnUnrepairablePipelineReportsItsWork(t *testing.T) {
 		r.define("a", "SessionWindow(minute, 5, 60)")
 		r.markLate("a", "d1", 3)
 		r.expectNoPiece()
-		failed := n.expectState(id, pipelineapi.RepairFailed)
-		if kept := n.status("a").Kept; len(kept) != 1 || kept[0].Reason != failed.Cause {
-			t.Errorf("the reports are %+v, and the request is %+v", kept, failed)
-		}
+		n.expectState(id, pipelineapi.RepairFailed)
+
+		// A session can end anywhere within its greatest length.
+		r.expectDoubts("a_rows", "3-5 outdated input-changed unrepairable")
 	})
 }

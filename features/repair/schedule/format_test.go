@@ -10,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/reasons"
 )
@@ -99,9 +98,11 @@ func TestEachReleasedTextGetsItsCode(t *testing.T) {
 	}
 }
 
-func TestALedgerDiffersFromTheReleasedBytesOnlyByItsCodes(t *testing.T) {
-	released := releasedLedger(t)
-	withoutCodes := regexp.MustCompile(`,"code":[^}]*`).ReplaceAll(encoded(t, decoded(t, released)), nil)
+func TestALedgerDiffersFromTheReleasedBytesOnlyByItsCodesAndItsSlack(t *testing.T) {
+	withoutCodes := regexp.MustCompile(`,"code":[^}]*`).ReplaceAll(encoded(t, decoded(t, releasedLedger(t))), nil)
+
+	// Only refills used the slack of a request.
+	released := regexp.MustCompile(`,"slack":\d+`).ReplaceAll(releasedLedger(t), nil)
 
 	if got, want := reworded(withoutCodes, ""), reworded(released, ""); !bytes.Equal(got, want) {
 		t.Errorf("got %s\nwant %s", got, want)
@@ -110,50 +111,12 @@ func TestALedgerDiffersFromTheReleasedBytesOnlyByItsCodes(t *testing.T) {
 
 func TestRewordingChangesNoDecision(t *testing.T) {
 	stored := encoded(t, decoded(t, releasedLedger(t)))
-	afterReread := slices.DeleteFunc(slices.Clone(releasedReasons), func(r reasons.Reason) bool { return r.Code == reasons.NeedsReread })
 
 	// The most misleading wording of a reason is that of another reason.
 	for _, other := range releasedReasons {
-		l := decoded(t, reworded(stored, other.Text()))
-
-		l.NoteOutdated(hourly, Piece{Ends: windows.Between(hour, day)}, nil)
-		if got := requestReasons(l); !slices.Equal(got, afterReread) {
-			t.Errorf("with the text of %v, a reread leaves %v", other, got)
+		if got := requestReasons(decoded(t, reworded(stored, other.Text()))); !slices.Equal(got, releasedReasons) {
+			t.Errorf("with the text of %v, the reasons are %v", other, got)
 		}
-
-		l.report(Report{Reason: reasons.Reason{Code: reasons.LostInGap}, Ends: windows.Instant(day), At: present})
-		if kept := l.Result.Kept; len(kept) != 1 || kept[0].Ends != windows.Between(hour, day) {
-			t.Errorf("with the text of %v, two gaps give %v", other, kept)
-		}
-	}
-}
-
-func TestRemarksShowEachReasonOnceInAnyWording(t *testing.T) {
-	for _, text := range []string{"the history has a gap", "the history has a gap or two", "other words", newEnding} {
-		result := pipelineapi.RepairResult{Kept: []pipelineapi.KeptRows{{Reason: text, From: present, To: present, At: present}}}
-		status := pipelineapi.RepairStatus{RepairResult: result, Requests: []pipelineapi.Repair{{Created: present, RepairResult: result}}}
-
-		if remarks, _ := Remarks(&status, present); !slices.Equal(remarks, []string{result.Kept[0].Text()}) {
-			t.Errorf("the remarks are %q", remarks)
-		}
-	}
-}
-
-func TestRemarksMentionFurtherReasonsOnce(t *testing.T) {
-	kept := func(text string) pipelineapi.KeptRows {
-		return pipelineapi.KeptRows{Reason: text, From: present, To: present, At: present}
-	}
-
-	var full pipelineapi.RepairResult
-	for _, r := range releasedReasons[:maxReports] {
-		full.Kept = append(full.Kept, kept(r.Text()))
-	}
-	full.Kept = append(full.Kept, kept(reasons.Reason{Code: reasons.Further}.Text()))
-	request := pipelineapi.Repair{Created: present, RepairResult: pipelineapi.RepairResult{Kept: []pipelineapi.KeptRows{kept("other words")}}}
-
-	remarks, _ := Remarks(&pipelineapi.RepairStatus{RepairResult: full, Requests: []pipelineapi.Repair{request}}, present)
-	if len(remarks) != len(full.Kept) {
-		t.Errorf("the remarks are %q", remarks)
 	}
 }
 

@@ -13,7 +13,12 @@ import (
 	"github.com/gemello/gemello/actors/partition/marks"
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/features/repair/graph"
+	"github.com/gemello/gemello/features/repair/tables"
+	"github.com/gemello/gemello/sql/past/recompute"
+	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/doubts"
 	"github.com/gemello/gemello/windows/reasons"
 	"github.com/gemello/gemello/windows/remark"
 )
@@ -33,8 +38,31 @@ func (w tumbling) Affected(events windows.Span) windows.Span {
 
 var present = year.Time()
 
+// hourlyTable returns an empty table that has had a row for each device and hour since 1970.
+func hourlyTable() *tables.Table {
+	d := pipeline.Default()
+	d.Name, d.Query = "p", "SELECT deviceId, COUNT(*) AS n INTO p FROM devices TIMESTAMP BY at GROUP BY deviceId, TumblingWindow(hour, 1)"
+	t := tables.New(graph.New([]pipeline.Definition{d}, nil).Pipeline("p").Outputs[0])
+	t.Begin = 0
+	return t
+}
+
+// expectEntries compares a set with lines such as "a 1-2 outdated query-changed", in which the numbers are hours.
+func expectEntries(t *testing.T, s doubts.Set, want ...string) {
+	t.Helper()
+	var got []string
+	for _, e := range s {
+		line := fmt.Sprintf("%s %d-%d %s %s %s", e.Device, e.Ends.After/hour+1, e.Ends.Last()/hour, e.State, e.Cause.Code, e.Obstacle.Code)
+		got = append(got, strings.Join(strings.Fields(line), " "))
+	}
+	slices.Sort(got)
+	if !slices.Equal(got, want) {
+		t.Errorf("the entries are %q, want %q", got, want)
+	}
+}
+
 func ledgerWith(list ...marks.Mark) *Ledger {
-	l := &Ledger{}
+	l := &Ledger{Tables: []*tables.Table{hourlyTable()}}
 	l.Follow(hourly, 7)
 	l.Mark(hourly, list, present)
 	return l
@@ -57,6 +85,13 @@ func unrepairable(why string) reasons.Reason {
 	return reasons.Reason{Code: reasons.Unrepairable, Subject: why}
 }
 
+// settle tells the table what a piece has found.
+func settle(l *Ledger, p Piece, found recompute.Findings, now time.Time) {
+	found.Computed = p.Ends
+	guards := map[string]*tables.Guard{"p": l.Table("p").BeginPiece(p.Repair)}
+	l.Settle(hourly, p, guards, map[string]recompute.Findings{"p": found}, now)
+}
+
 // drain finishes and returns the pieces that are ready.
 func drain(l *Ledger, closed windows.Tick, now time.Time) (pieces []Piece) {
 	for range 10_000 {
@@ -65,6 +100,7 @@ func drain(l *Ledger, closed windows.Tick, now time.Time) (pieces []Piece) {
 			break
 		}
 		pieces = append(pieces, p)
+		settle(l, p, recompute.Findings{}, now)
 		l.Finish(hourly, p, 0, now)
 	}
 	return pieces
@@ -108,7 +144,7 @@ func TestEachMarkIsCoveredByALaterPieceOfClosedWindows(t *testing.T) {
 				})
 			}
 			owed = append(owed, during...)
-			if max(len(l.Pending), len(l.Round)) > maxEntries || len(l.Senders) > maxSenders {
+			if max(len(l.Pending), len(l.Round)) > doubts.MaxEntries || len(l.Senders) > maxSenders {
 				t.Fatalf("the ledger has %d and %d ranges, and %d senders", len(l.Pending), len(l.Round), len(l.Senders))
 			}
 		}
@@ -131,9 +167,7 @@ func TestDevicesShareAScanButDistantRangesDoNot(t *testing.T) {
 	if got := drain(l, 10*hour, present); fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
-	if !slices.Equal(l.Pending, Set{{Device: "c", Ends: windows.Between(11*hour, 12*hour)}}) {
-		t.Errorf("the open windows are %v", l.Pending)
-	}
+	expectEntries(t, l.Queue(), "c 11-12 pending input-changed")
 }
 
 func TestADeviceThatIsAlwaysLateCausesFewRepairsAndIsNamed(t *testing.T) {
@@ -242,33 +276,37 @@ func TestPendingWorkFollowsEdits(t *testing.T) {
 	r := request(t, l, "r", 0, 9*hour)
 	drain(l, 5*hour, present)
 	l.Follow(daily, 8)
-	if !slices.Equal(l.Pending, Set{{Device: "a", Ends: windows.Between(2*day, 3*day)}}) || r.Left != (windows.Span{Until: day}) {
-		t.Errorf("after the edit, %v and %+v are pending", l.Pending, r)
+	expectEntries(t, l.Queue(), "a 48-72 pending input-changed")
+	if r.Left != (windows.Span{Until: day}) {
+		t.Errorf("after the edit, the request is %+v", r)
 	}
-	l.Abandon(nil, unrepairable("the query has an actor"), present)
-	want := []string{
-		"the last requested repair has failed: the query has an actor",
-		"could not repair windows that end between 1970-01-03T00:00:00Z and 1970-01-04T00:00:00Z, because the query has an actor",
-	}
-	if got, _ := Remarks(l.Status(year, "", present), present); !slices.Equal(got, want) {
+
+	l.Abandon("the query has an actor", present)
+	expectEntries(t, l.Queue())
+	expectEntries(t, l.Tables[0].Entries, "a 48-72 outdated input-changed")
+	if got := Remarks(l.Status(year, "", present), present); !slices.Equal(got, []string{"the last requested repair has failed: the query has an actor"}) {
 		t.Errorf("the remarks are %q", got)
 	}
 }
 
-func TestReportsLastUntilTheyExpireOrARequestSucceeds(t *testing.T) {
-	l := ledgerWith()
+func TestKeptRowsStayInDoubtUntilARequestComputesThem(t *testing.T) {
+	l := ledgerWith(late("a", hour, 20*hour))
+	var kept doubts.Set
 	for i := range windows.Tick(20) {
-		l.report(Report{Reason: unrepairable(fmt.Sprint("reason ", int(i))), Ends: windows.Instant((i + 1) * day), At: present.Add(-time.Hour)})
+		kept = append(kept, doubts.Entry{Ends: windows.Instant((i + 1) * hour), Doubt: doubts.Doubt{Obstacle: unrepairable(fmt.Sprint("reason ", int(i)))}})
 	}
-	request(t, l, "r", 0, 2*day)
+	p, _ := l.Next(hourly, year, present)
+	settle(l, p, recompute.Findings{Kept: kept}, present)
+	l.Finish(hourly, p, 0, present)
+
+	request(t, l, "r", 0, 2*hour)
 	drain(l, year, present)
-	l.Conclude(hourly, year)
-	kept := l.Status(year, "", present).Kept
-	if len(kept) != maxReports-1 || kept[0].Reason != "reason 2" || windows.TickOf(kept[len(kept)-1].To) != 20*day {
-		t.Errorf("the reports are %v", kept)
+	shown := l.Status(year, "", present.AddDate(1, 0, 0)).Kept
+	if len(shown) != maxReports+1 || shown[0].Reason != "reason 2" {
+		t.Fatalf("after a year, the reports are %v", shown)
 	}
-	if kept := l.Status(year, "", present.Add(reportLife)).Kept; len(kept) > 0 {
-		t.Errorf("after a week, the reports are %v", kept)
+	if last := shown[maxReports]; last.Code != string(reasons.Further) || windows.TickOf(last.To) != 20*hour {
+		t.Errorf("the last report is %v", last)
 	}
 }
 
@@ -285,18 +323,14 @@ func TestTheFormatPageHasTheBytesOfALedger(t *testing.T) {
 	}
 }
 
-func TestARequestEndsTheReportsThatWereAheadOfIt(t *testing.T) {
-	for end, want := range map[windows.Tick]int{day: 1, day + hour: 0} {
-		l := ledgerWith()
-		request(t, l, "r", 0, 2*day)
-		drain(l, day, present)
-		l.Count(Piece{}, Result{Kept: []Report{{Ends: windows.Instant(end), At: present.Add(time.Second)}}})
-		drain(l, year, present)
-		l.Conclude(hourly, year)
-		if len(l.Result.Kept) != want {
-			t.Errorf("for the end %v, the reports are %v", end, l.Result.Kept)
-		}
-	}
+func TestARequestEndsOnlyTheDoubtsThatWereAheadOfIt(t *testing.T) {
+	l := ledgerWith()
+	request(t, l, "r", 0, 2*day)
+	drain(l, day, present)
+	l.Mark(hourly, []marks.Mark{{Events: windows.Between(day, day+hour), Cause: reasons.BeyondRepair}}, present)
+
+	drain(l, year, present)
+	expectEntries(t, l.Tables[0].Entries, "24-24 outdated beyond-repair")
 }
 
 func TestFindingsLastForAWeekOrUntilAnEdit(t *testing.T) {
@@ -307,13 +341,13 @@ func TestFindingsLastForAWeekOrUntilAnEdit(t *testing.T) {
 		l.NoteRemarks(Piece{Request: r}, remark.Tally{Counts: []remark.Count{{Kind: remark.NoTime, N: n}}}, present)
 	}
 	status := l.Status(year, "", present)
-	remarks, _ := Remarks(status, present)
+	remarks := Remarks(status, present)
 	for want, got := range map[string][]string{"at least 5 drops": remarks, "at least 5 records had no": status.Requests[0].Warnings} {
 		if len(got) != 1 || !strings.Contains(got[0], want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
-	if got := l.Status(year, "", present.Add(2*reportLife)).Warnings; got != nil {
+	if got := l.Status(year, "", present.Add(2*findingLife)).Warnings; got != nil {
 		t.Errorf("after two weeks, the warnings are %q", got)
 	}
 	l.Follow(daily, 8)
@@ -333,32 +367,27 @@ func TestDryRunsAreForgottenFirst(t *testing.T) {
 	}
 }
 
-func TestARequestCoversTheTimeSinceThePreviousEnd(t *testing.T) {
-	for _, slack := range []windows.Tick{0, 1, hour / 3, hour - 1} {
-		if r := request(t, ledgerWith(), "r", day+slack, 2*day); r.Slack != slack {
-			t.Errorf("the slack is %d, want %d", r.Slack, slack)
-		}
+func TestAMarkMakesItsWindowsPendingOnlyIfARepairCanFollow(t *testing.T) {
+	for _, c := range []struct {
+		plan  Plan
+		cause reasons.Code
+		want  string
+	}{
+		{plan: hourly, want: "a 2-2 pending input-changed"},
+		{plan: hourly, cause: reasons.BeyondRepair, want: "a 2-2 outdated beyond-repair"},
+		{plan: hourly, cause: reasons.InputLost, want: "a 2-2 incomplete input-lost"},
+		{want: "a 2-2 outdated input-changed"},
+	} {
+		l := ledgerWith()
+		l.Mark(c.plan, []marks.Mark{{Device: "a", Events: windows.Instant(hour + 1), Cause: c.cause}}, present)
+		expectEntries(t, slices.Concat(l.Queue(), l.Tables[0].Entries), c.want)
 	}
 }
 
-func TestAReportAsksForARereadUntilAllItsWindowsAreRepaired(t *testing.T) {
-	l := ledgerWith()
-	l.NoteOutdated(hourly, Piece{Ends: windows.Between(hour, day)}, []Entry{{Device: "a", Ends: windows.Between(hour, 3*hour)}, {Device: "b", Ends: windows.Instant(hour)}})
-	l.report(Report{Reason: reasons.Reason{Code: reasons.NeedsReread}, Ends: windows.Between(hour, 3*hour), At: present})
-	l.report(Report{Reason: reasons.Reason{Code: reasons.LostInGap}, Ends: windows.Instant(hour), At: present})
-	for _, p := range []Piece{
-		{Ends: windows.Between(hour, day), DryRun: true},
-		{Ends: windows.Between(2*hour, 2*hour)},
-		{Ends: windows.Between(3*hour, day)},
-		{Ends: windows.Between(hour, day), Devices: []string{"b", "c"}},
-		{Ends: windows.Instant(hour), Devices: []string{"a"}},
-	} {
-		if len(l.Result.Kept) != 2 {
-			t.Fatalf("before %+v, the reports are %v", p, l.Result.Kept)
-		}
-		l.NoteOutdated(hourly, p, nil)
+func TestARoundSparesTheOutdatedWindows(t *testing.T) {
+	l := ledgerWith(late("a", hour, 3*hour), marks.Mark{Events: windows.Between(hour, 2*hour), Cause: reasons.ValuesRemoved})
+	if got := drain(l, year, present); len(got) != 1 || got[0].FirstEnd(hourly) != 3*hour {
+		t.Errorf("the pieces are %v", got)
 	}
-	if kept := l.Result.Kept; len(kept) != 1 || kept[0].Reason.Code != reasons.LostInGap || len(l.Outdated) > 0 {
-		t.Errorf("the reports are %v, and %v are outdated", kept, l.Outdated)
-	}
+	expectEntries(t, slices.Concat(l.Queue(), l.Tables[0].Entries), "1-2 outdated values-removed")
 }
