@@ -142,14 +142,15 @@ func TestAChainReadsItsSourceAsATable(t *testing.T) {
 		writer := sums("site, " + byHour + " HAVING SUM(v) < 20")
 		reader := define("SELECT deviceId, SUM(v) AS v INTO daily FROM output " + clause + " GROUP BY deviceId, " + byDay)
 		r := started(t, writer, hourly(5, "a", "b"), func(l *rowid.Label) { l.Incomplete = l.End == hour(4) && l.Group[1] == 'b' })
-		r.expect(reader, hours(24, 24), "+1 ~0 -0 =0, kept 1 in 24..24 b")
+		r.expect(reader, hours(24, 24), "+2 ~0 -0 =0, kept 0 in 24..24 b")
 		r.store(late("a", 0.7), late("a", 1.7), late("a", 1.8))
 		r.expect(writer, hours(1, 5), "+0 ~2 -1 =7")
 		r.expect(reader, hours(24, 24, "a"), "+0 ~1 -0 =0")
 		if want := `update 2 {"deviceId":"a","v":14}`; !slices.Equal(r.changes, []string{want}) {
 			t.Errorf("%s: got %q, want %s", clause, r.changes, want)
 		}
-		r.expect(reader, hours(24, 999), "+1 ~0 -0 =1")
+		r.expect(reader, hours(24, 999), "+0 ~1 -0 =1")
+		r.expectIncomplete("daily", false, true, false, false)
 	}
 }
 
