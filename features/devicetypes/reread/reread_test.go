@@ -68,7 +68,7 @@ func TestWarningsCoverOnlyMessagesThatWereReadOtherwise(t *testing.T) {
 	second := r.send("a", `{"raw":300}`).Time
 	r.want(r.apply(number, "{}"), "0")
 	r.want(r.apply(number, tenths), "1")
-	r.want(string(r.values[prefix+"th"]), `{"version":1,"stale":{"arrived":{"from":1800000002000,"to":1800000006001},"devices":["a"]}}`)
+	r.want(string(r.values[prefix+"th"]), `{"version":1,"stale":{"arrived":{"from":1800000002000,"to":1800000006001},"devices":["a"],"fields":["t"],"measured":{"from":1800000002000,"to":1800000006001}}}`)
 	r.send("a", `{"raw":400}`)
 	r.want(fmt.Sprint(r.warns(second, "a"), r.warns(second+1), r.warns(0, "b")), "true false false")
 	r.reread(fmt.Sprintf(`{"from":"%d"}`, second))

@@ -1,7 +1,6 @@
 package reread
 
 import (
-	"fmt"
 	"slices"
 	"testing"
 
@@ -42,14 +41,9 @@ func TestRereadCorrectsAWrongTypeAndNamesTheDevice(t *testing.T) {
 	r.want(r.column("t"), "[7 5]")
 }
 
-func TestARenameOutdatesTheReadingsOfAnEarlierType(t *testing.T) {
+func TestARenameRemovesNoValueOfAnEarlierType(t *testing.T) {
 	r := retypedRig(t, `{"celsius":4}`)
 	r.apply("air: number", "{select: {air: raw / 10.0}}")
-	r.reread(`{}`)
-	reader := r.s.newReader(r.s.Catalog.Current())
-	r.must(reader.findSender(t.Context(), &r.rows[0]))
-	outdated := func(fields ...string) bool {
-		return reader.whyOutdated(&r.rows[0], r.s.renamesFor("", reader.types), func(field string) bool { return slices.Contains(fields, field) }).Code != ""
-	}
-	r.want(fmt.Sprint(outdated("air"), outdated("air", "t")), "true false")
+	r.reread(`{}`, `"lost":{"t":1}`)
+	r.want(r.column("t"), "[4 <nil>]")
 }

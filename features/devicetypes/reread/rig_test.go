@@ -43,6 +43,8 @@ type rig struct {
 	rows   []history.Row
 	step   func() error // called before and after Prepare, and after the commit
 
+	removals []pastsql.Removal // that jobs have announced
+
 	watcher      *watcher // nil after a restart
 	changed      []string // the keys of the changed twins
 	reads, scans int      // of twins, and of the past
@@ -196,9 +198,13 @@ func (r *rig) Partitions() int32                   { return 1 }
 func (r *rig) Version() uint64                     { return r.edits }
 func (r *rig) NextChange() <-chan struct{}         { return nil }
 func (r *rig) CatchUpShared(context.Context) error { return nil }
-func (r *rig) Followers() map[string][]string      { return nil }
 
 func (r *rig) RepairAdvice(windows.Span) []string { return nil }
+
+func (r *rig) NoteRemovals(_ context.Context, list []pastsql.Removal) error {
+	r.removals = append(r.removals, list...)
+	return nil
+}
 
 func (r *rig) WithPrefix(prefix string) (map[string][]byte, uint64) {
 	values := maps.Clone(r.values)
