@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/reasons"
 )
 
 const stored = `{"version":1,"marks":[{"pipeline":"p","device":"d","from":1,"to":2,"count":3,"sender":"d"}]}`
@@ -41,6 +42,26 @@ func TestAFullSetBecomesCoarser(t *testing.T) {
 	s.Add(Mark{Pipeline: "p", Device: "\xff", Events: windows.Instant(0)})
 	if got := s.Take(); !slices.Equal(got, []Mark{{Pipeline: "p", Events: windows.Instant(0)}}) {
 		t.Errorf("a binary key gives %v, want a mark for all devices", got)
+	}
+}
+
+func TestMarksOfOtherWindowsOrCausesStayApart(t *testing.T) {
+	want := []Mark{
+		{Pipeline: "p", Device: "d", Events: windows.Instant(1), Window: 10},
+		{Pipeline: "p", Device: "d", Events: windows.Instant(91), Window: 100},
+		{Pipeline: "p", Device: "d", Events: windows.Instant(2), Window: 10, Cause: reasons.BeyondRepair},
+	}
+	var s Set
+	for _, m := range slices.Concat(want, want) {
+		s.Add(m)
+	}
+	if got := s.Take(); !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+
+	_, value := Encode("", want[2:])
+	if got, err := Decode(value); err != nil || !strings.Contains(string(value), `,"cause":"beyond-repair"}`) || got[0].Cause != reasons.BeyondRepair {
+		t.Errorf("%s gives %v, %v", value, got, err)
 	}
 }
 

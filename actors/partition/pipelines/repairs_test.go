@@ -128,7 +128,8 @@ func (g *markingRig) want(t *testing.T, want ...string) {
 	g.tickChains(afterMidnight(100_000))
 	got, marked := splitMarks(t, g.outputs)
 	for _, m := range marked {
-		got = append(got, fmt.Sprintf("mark %s/%s %d..%d x%d", m.Pipeline, m.Device, (m.Events.First()-afterMidnight(0))/windows.Second, (m.Events.Last()-afterMidnight(0))/windows.Second, m.Count))
+		first, last := (m.Events.First()-afterMidnight(0))/windows.Second, (m.Events.Last()-afterMidnight(0))/windows.Second
+		got = append(got, strings.TrimSpace(fmt.Sprintf("mark %s/%s %d..%d x%d %s", m.Pipeline, m.Device, first, last, m.Count, m.Cause)))
 	}
 	slices.Sort(got)
 	slices.Sort(want)
@@ -159,7 +160,8 @@ func TestPipelinesThatShareATimelineMarkForThemselves(t *testing.T) {
 		g.wantRemark(t, "b", remark.PastRepair)
 		g.commit()
 		g.crash(lost)
-		g.want(t, `a{"v":1}`, `b{"v":1}`, `c{"v":1}`, `d{"v":7}`, "mark a/d 5..603 x2", "mark b/d 603..603 x1", "late")
+		g.want(t, `a{"v":1}`, `b{"v":1}`, `c{"v":1}`, `d{"v":7}`, "late",
+			"mark a/d 5..5 x1", "mark a/d 603..603 x1", "mark b/d 5..5 x0 beyond-repair", "mark b/d 603..603 x1")
 	}
 }
 
