@@ -40,8 +40,10 @@ func TestImportsAreRepairedWithTheirTwinsUntilADeletion(t *testing.T) {
 	n.awaitSum("scaled", 70)
 	n.Must("DELETE", "/history/imports/value4", "")
 	n.awaitSum("scaled", 30)
-	if warning := importAt(21, 1); !strings.Contains(warning, "gemello pipeline repair scaled --from") {
-		t.Errorf("an old import gives the warning %q", warning)
+	importAt(21, 1)
+	n.await("POST", "/sql", `{"query":"SELECT n FROM scaled","from":"22d"}`, "older than the setting repair", "gemello pipeline repair scaled")
+	if recent := n.Must("POST", "/sql", `{"query":"SELECT n FROM scaled","from":"20d"}`); strings.Contains(recent, "outdatedRows") {
+		t.Errorf("an old import puts recent rows in doubt: %s", recent)
 	}
 	n.Must("PATCH", "/twins/d", `{"tags":{"factor":100}}`)
 	n.awaitText(n.requestRepair("scaled"), `"state":"done","percent":100,"added":0,"changed":0,"withdrawn":0,"unchanged":1`)

@@ -3,37 +3,35 @@ package node
 import (
 	"fmt"
 	"net/http"
-	"strings"
 	"testing"
 
 	"github.com/gemello/gemello/hub/hubtest"
 )
 
-func TestARepairKeepsRowsUntilARenamedFieldIsReread(t *testing.T) {
+func TestRowsAreOutdatedUntilARenamedFieldIsRereadAndRepaired(t *testing.T) {
 	slowInParallel(t)
-	n := startRepairNode(t, "a", historyConfig(t), nil)
-	n.Device("d")
-	n.nameField("heat")
-	n.sendLate(1, 3)
-	n.awaitSum("hourly", 3)
-
-	n.nameField("warmth")
-	n.sendLate(1, 10)
-	n.awaitText("/pipelines/hourly", "older readings lack a field that the query reads")
-	n.awaitText(n.requestRepair("hourly"), `"state":"done"`)
-	n.awaitSum("hourly", 3)
+	n := startWithHeat(t, "present")
 	n.applySum("daily", "n", "hourly", "day")
 	n.applySum("bill", "n", "daily", "day")
 	for _, reader := range []string{"daily", "bill"} {
-		n.awaitText("/pipelines/"+reader, "which writes topic hourly, could not repair some windows")
+		n.awaitText(n.requestRepair(reader), `"state":"done"`)
 	}
 
-	n.Must("POST", "/types/probe/reread", "{}")
-	n.awaitSum("hourly", 13)
-	hubtest.Eventually(t, "the end of the warnings", func() bool {
-		_, answer := n.Admin("GET", "/pipelines", "")
-		return strings.Contains(answer, "hourly") && !strings.Contains(answer, "could not repair")
-	})
+	n.nameField("warmth")
+	for _, topic := range []string{"hourly", "daily", "bill"} {
+		n.awaitRows(topic, "3 outdated", "outdatedRows", "gemello type reread probe")
+	}
+
+	// No automatic repair writes the window before the reread. A request waits for the marks, even as a dry run.
+	n.sendLate(1, 10)
+	n.remedy("hourly", `{"dryRun":true}`)
+	n.awaitRows("hourly", "3 outdated", "gemello type reread probe")
+
+	n.reread("probe")
+	n.remedy("hourly", `{}`)
+	for _, topic := range []string{"hourly", "daily", "bill"} {
+		n.awaitRows(topic, "13 final")
+	}
 }
 
 // nameField names the only field of a type, and makes the pipeline hourly add up that field.
@@ -46,19 +44,31 @@ func (n repairNode) nameField(name string) {
 	n.applySum("hourly", name, "devices", "hour")
 }
 
-func TestARepairKeepsRowsWhoseReadingsCannotBeReread(t *testing.T) {
+func TestOnlyARereadThatRemovesAValueLeavesRowsOutdated(t *testing.T) {
 	slowInParallel(t)
-	for _, sender := range []string{"imported", "deleted", "created again"} {
-		t.Run(sender, func(t *testing.T) {
-			t.Parallel()
-			n := startWithHeat(t, sender)
-			n.nameField("warmth")
-			n.awaitText(n.requestRepair("hourly"), "still have the former field heat")
-			n.awaitSum("hourly", 3)
+	n := startWithHeat(t, "present")
+	n.applyType("probe", "{devices: deviceId = 'd', fields: {heat: integer}, drivers: [{select: {heat: 2 * n}}]}")
+	n.awaitRows("hourly", "3 outdated", "gemello type reread probe")
+	n.reread("probe")
+	n.awaitRows("hourly", "6 final")
 
-			n.applySum("hourly", "2 * COALESCE(warmth, heat)", "devices", "hour")
-			n.requestRepair("hourly")
-			n.awaitSum("hourly", 6)
-		})
+	n.declare("probe", "warmth")
+	wantTexts(t, n.reread("probe"), "the field heat loses 1 value")
+	n.awaitRows("hourly", "6 outdated", "a reread has removed values", "gemello pipeline repair hourly")
+	if kept := n.remedy("hourly", `{}`).Kept; len(kept) != 1 || kept[0].Code != "empties-value" {
+		t.Errorf("the remedy has kept %+v", kept)
 	}
+
+	n.applySum("hourly", "warmth", "devices", "hour")
+	n.remedy("hourly", `{}`)
+	n.awaitRows("hourly", "3 final")
+}
+
+// reread reads the messages of a type again, and returns the status of the finished job.
+func (n repairNode) reread(name string) string {
+	n.T.Helper()
+	path := "/types/" + name + "/reread"
+	n.await("POST", path, "{}", `"state":"running"`)
+	n.awaitText(path, `"state":"done"`)
+	return n.Must("GET", path, "")
 }

@@ -2,42 +2,25 @@ package node
 
 import (
 	"fmt"
-	"strings"
 	"testing"
 	"time"
 )
 
 func TestARenamedFieldSpoilsNoRowSilently(t *testing.T) {
 	slowInParallel(t)
-	n := startRepairNode(t, "a", historyConfig(t), nil)
-	nameField := func(name string) {
-		n.applyType("meter", fmt.Sprintf("devices: deviceId = 'd'\nfields: {%s: integer}\ndrivers: [{select: {%[1]s: n}}]", name))
-	}
-	// The pipeline "open" has no repairs, and its windows overlap, so every record is in an open window.
-	applyOpen := func(expression string) string {
-		return n.Must("PUT", "/pipelines/open", `{"query":"SELECT deviceId, SUM(`+expression+`) AS n INTO sums FROM devices GROUP BY deviceId, HoppingWindow(day, 2, 1)"}`)
-	}
-	n.Device("d")
-	nameField("energy")
-	n.applySum("daily", "energy", "devices", "day")
-	applyOpen("energy")
-	n.sendLate(1, 3)
-	n.awaitSum("daily", 3)
+	n := startWithHeat(t, "present")
+	n.declare("probe", "warmth")
+	n.reread("probe")
+	n.awaitRows("hourly", "3 outdated", "a reread has removed values")
 
-	nameField("used")
-	n.Must("POST", "/types/meter/reread", "{}")
-	n.awaitText("/types/meter/reread", `"state":"failed"`)
-	n.awaitText("/types/meter/reread", "the pipeline daily reads the field energy, which the reread would remove")
-	n.awaitSum("daily", 3)
+	// No automatic repair mixes the new query into an accepted row.
+	n.applySum("hourly", "2 * warmth", "devices", "hour")
+	n.remedy("hourly", `{"accept":true}`)
+	n.sendLate(1, 4)
+	n.awaitRows("hourly", "3 outdated", "came late")
 
-	n.applySum("daily", "used", "devices", "day")
-	n.sendLate(2, 4)
-	wantTexts(t, applyOpen("used"), "have records with the field energy and without used")
-	if answer := applyOpen("n"); strings.Contains(answer, "can be incomplete") {
-		t.Errorf("a field that all records have gets a warning: %s", answer)
-	}
-	n.Must("POST", "/types/meter/reread", "{}")
-	n.awaitSum("daily", 7)
+	n.remedy("hourly", `{}`)
+	n.awaitRows("hourly", "14 final")
 }
 
 func TestPanelsShowTheWindowsWithinTheirRange(t *testing.T) {

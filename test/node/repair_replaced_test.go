@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/hub/hubtest"
 )
 
@@ -40,18 +41,17 @@ func startWithHeat(t *testing.T, sender string) repairNode {
 	return n
 }
 
-// repairSum makes the pipeline hourly add up an expression, and returns the report of a repair.
-func (n repairNode) repairSum(expression string) string {
+// repairSum makes the pipeline hourly add up an expression, and returns the result of the remedy.
+func (n repairNode) repairSum(expression string) pipelineapi.Repair {
+	n.T.Helper()
 	n.applySum("hourly", expression, "devices", "hour")
-	path := n.requestRepair("hourly")
-	n.awaitText(path, `"state":"done"`)
-	return n.Must("GET", path, "")
+	return n.remedy("hourly", `{}`)
 }
 
-func TestARepairKeepsRowsHoweverAFieldIsRenamed(t *testing.T) {
+func TestTheRemedyEmptiesNoRowHoweverAFieldIsRenamed(t *testing.T) {
 	slowInParallel(t)
-	const former = "still have the former field heat"
 	for way, rename := range map[string]func(repairNode){
+		"in place": func(n repairNode) { n.declare("probe", "warmth") },
 		"type and pipeline created again": func(n repairNode) {
 			n.Must("DELETE", "/pipelines/hourly", "")
 			n.Must("DELETE", "/types/probe", "")
@@ -68,19 +68,25 @@ func TestARepairKeepsRowsHoweverAFieldIsRenamed(t *testing.T) {
 			n.applySum("hourly", "glow", "devices", "hour")
 		},
 	} {
-		for sender, reason := range map[string]string{"present": "gemello type reread", "imported": former, "deleted": former} {
+		for _, sender := range []string{"present", "imported", "deleted", "created again"} {
+			if sender == "created again" && way != "in place" {
+				continue
+			}
+
 			t.Run(way+"/"+sender, func(t *testing.T) {
 				t.Parallel()
 				n := startWithHeat(t, sender)
 				rename(n)
-				if report := n.repairSum("warmth"); !strings.Contains(report, reason) {
-					t.Fatalf("the repair has not kept the row: %s", report)
+				n.repairSum("warmth")
+				if sender == "present" {
+					n.awaitRows("hourly", "3 outdated", "gemello type reread")
+					return
 				}
-				n.awaitSum("hourly", 3)
-				if reason == former {
-					n.repairSum("2 * COALESCE(warmth, heat)")
-					n.awaitSum("hourly", 6)
-				}
+
+				// No reread reaches these readings.
+				n.awaitRows("hourly", "3 outdated", "it would empty the column n")
+				n.repairSum("2 * COALESCE(warmth, heat)")
+				n.awaitRows("hourly", "6 final")
 			})
 		}
 	}
@@ -94,15 +100,7 @@ func TestAnAddedFieldBlocksNoRepair(t *testing.T) {
 	n.repairSum("heat + COALESCE(damp, 1)")
 	n.awaitSum("hourly", 4)
 
-	// A field cannot replace a field that the query had dropped before.
-	n.repairSum("5")
-	n.repairSum("COALESCE(wind, 6)")
-	n.awaitSum("hourly", 6)
-
-	// Deleting the pipeline ends a false suspicion.
-	n.repairSum("heat")
-	wantTexts(t, n.repairSum("COALESCE(damp, 7)"), "still have the former field heat")
-	n.Must("DELETE", "/pipelines/hourly", "")
+	// A query may also read an added field instead of an old field, as long as no value becomes NULL.
 	n.repairSum("COALESCE(damp, 7)")
-	n.awaitSum("hourly", 7)
+	n.awaitRows("hourly", "7 final")
 }

@@ -243,5 +243,5 @@ func TestARequestFollowsEditsAndEndsWithACancellationOrItsPipeline(t *testing.T)
 
 	operator := n.createUser("operator")
 	n.wantRefusal(operator, "POST", "/pipelines/p/repairs", `{"from":"2999-01-01T00:00:00Z","to":"2999-02-01T00:00:00Z"}`, http.StatusBadRequest, "the range is empty")
-	n.wantRefusal(operator, "POST", "/pipelines/p/repairs", `{}`, http.StatusBadRequest, "'from' is required")
+	n.wantRefusal(operator, "POST", "/pipelines/p/repairs", `{"to":"-1d"}`, http.StatusBadRequest, "'from'")
 }

@@ -32,6 +32,6 @@ func TestARestoreMarksTheReadersOfLostWindows(t *testing.T) {
 
 	// The source still lacks the row, so a repair must not declare the short sum complete.
 	const repair = "pipeline repair chain --from 2020-01-01T00:00:00Z --to 2020-01-01T02:00:00Z --json"
-	n.Want(repair, `(?s)"changed": 0.*topic filtered still lacks rows`)
+	n.Want(repair, `(?s)"changed": 0.*the source filtered lacks rows`)
 	n.Want("tail chained --from start --follow=false", `^.*gemello-incomplete.*\n$`)
 }

@@ -44,8 +44,9 @@ func TestApplyChecksTheSettingRepair(t *testing.T) {
 	n.Must(t, "topic", "set", "hourly", "--retention", "15d")
 	n.Expect(t, 0, hourlyLitres, apply+"14d", "repair changed from 30d to 14d", "!warning")
 
-	n.Expect(t, 0, hourlyLitres, "pipeline apply p --restart", "!count them twice")
-	n.Expect(t, 0, hourlyLitres, apply+"14d --restart", "count them twice", "gemello pipeline repair p --from -14d")
+	// Without rows, adding the setting puts nothing in doubt.
+	n.Expect(t, 0, hourlyLitres, "pipeline apply p --restart", "!outdated")
+	n.Expect(t, 0, hourlyLitres, apply+"14d --restart", "!outdated")
 }
 
 func TestShortRetentionDoesNotStopAConfiguredPipeline(t *testing.T) {
