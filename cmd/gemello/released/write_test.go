@@ -44,7 +44,13 @@ func TestWriteReleasedData(t *testing.T) {
 	if exe == "" || commit == "" {
 		t.Skip(releaseEnv + " and " + releaseCommitEnv + " name no release to write with")
 	}
-	writeReleasedMeters(t, exe, commit)
+	t.Run("meters", func(t *testing.T) { writeReleasedMeters(t, exe, commit) })
+	t.Run("repairs", func(t *testing.T) { writeReleasedRepairs(t, exe, commit) })
+	t.Run("hole", func(t *testing.T) { writeReleasedHole(t, exe, commit) })
+	t.Run("hub", func(t *testing.T) { writeReleasedHub(t, exe, commit) })
+}
+
+func writeReleasedHub(t *testing.T, exe, commit string) {
 	h := cmdtest.StartKilledHubOf(t, exe, filepath.Join(t.TempDir(), "data"), append(releasedFlags(commit), "--routing.private_webhooks")...)
 	key, err := credential.ParseKey(cmdtest.MovedKey)
 	if err != nil {
