@@ -22,9 +22,9 @@ func TestRowsAreOutdatedUntilARenamedFieldIsRereadAndRepaired(t *testing.T) {
 		n.awaitRows(topic, "3 outdated", "outdatedRows", "gemello type reread probe")
 	}
 
-	// No automatic repair writes the window before the reread. A request waits for the marks, even as a dry run.
+	// Neither a late reading nor the remedy may write the window before the reread.
 	n.sendLate(1, 10)
-	n.remedy("hourly", `{"dryRun":true}`)
+	n.remedy("hourly", `{}`)
 	n.awaitRows("hourly", "3 outdated", "gemello type reread probe")
 
 	n.reread("probe")

@@ -34,7 +34,7 @@ func TestEachKindOfRepairWritesAndSettlesItsOwnWindows(t *testing.T) {
 			repair: Automatic, skipsA: []windows.Tick{1, 2, 3, 5}, skipsB: []windows.Tick{1, 2, 3, 5},
 			left: []string{accepted, "3-3 outdated values-removed", awaiting, "a 2-2 outdated input-changed"},
 		},
-		"remedy": {repair: Remedy, skipsA: []windows.Tick{1}, skipsB: []windows.Tick{1, 2}, left: []string{accepted, awaiting}},
+		"remedy": {repair: Remedy, skipsA: []windows.Tick{1, 5}, skipsB: []windows.Tick{1, 2, 5}, left: []string{accepted, awaiting}},
 		"range":  {repair: Range, left: []string{awaiting}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -130,4 +130,13 @@ func TestAnAcceptedLossStaysAcceptedWhileItsRowIsMarked(t *testing.T) {
 
 	table.Settle(Piece{Repair: Range}, table.BeginPiece(Range), recompute.Findings{Computed: span(1, 2), Marked: at("a", 1, 1)}, now)
 	expect(t, table.Entries, "a 1-1 incomplete input-lost accepted")
+}
+
+func TestARowThatIsComputedFromAcceptedStaleReadingsIsInDoubtAgain(t *testing.T) {
+	table := newTable()
+	table.Add(at("a", 1, 2), because(reasons.NeedsReread), now)
+	table.Accept(nil, now)
+
+	table.Settle(Piece{Repair: Range}, table.BeginPiece(Range), recompute.Findings{Computed: span(1, 2), Written: at("a", 2, 2)}, now)
+	expect(t, table.Entries, "a 1-2 outdated needs-reread accepted", "a 2-2 outdated needs-reread")
 }
