@@ -74,7 +74,8 @@ func twinsHaveNoPast(l *life, f *finding) bool {
 	// The present twin cannot stand in for the lost version of a device that has been moved or deleted.
 	hasOtherTwin := func(r model.Reading) bool { return p.IsOrphan(r) || len(p.Devices[r.Device].Moves) > 1 }
 	isTooLate := func(e model.Event) bool { return e.At.Sub(p.Window.From) > 2*p.Retention }
-	lacksVersions := len(p.Events(model.Restored)) > 0 || slices.ContainsFunc(p.Events(model.Repaired), isTooLate)
+	repairs := slices.Concat(p.Events(model.Repaired), p.Events(model.Remedied))
+	lacksVersions := len(p.Events(model.Restored)) > 0 || slices.ContainsFunc(repairs, isTooLate)
 	return p.neededRepair() && lacksVersions && slices.ContainsFunc(p.Readings(), hasOtherTwin)
 }
 

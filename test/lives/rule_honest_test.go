@@ -166,7 +166,8 @@ func (l *life) codesAbout(name string, key model.Key, all tableAnswer) []string 
 		return nil
 	}
 
-	onlyThisEnd := model.Span{From: key.Window.To.Add(-time.Second), To: key.Window.To.Add(time.Second)}
+	// After an edit of the window, a row of the earlier query could end within the next second.
+	onlyThisEnd := model.Span{From: key.Window.To.Add(-time.Second), To: key.Window.To.Add(time.Millisecond)}
 	alone := l.queryTable(name, onlyThisEnd, fmt.Sprintf(" WHERE %s = '%s'", groupColumn(name), key.Group))
 	return doubtCodes(alone.Warnings)
 }

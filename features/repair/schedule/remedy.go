@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/api/pipelineapi"
+	"github.com/gemello/gemello/features/repair/tables"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/doubts"
 	"github.com/gemello/gemello/windows/reasons"
@@ -52,7 +53,7 @@ func (l *Ledger) EndAccept(r *Request, ranges int) {
 func (l *Ledger) curable() (all doubts.Set) {
 	for _, t := range l.Tables {
 		if t.Output != nil {
-			all = append(all, t.Curable()...)
+			all = append(all, t.WithSuccessors(t.Curable())...)
 		}
 	}
 	return all
@@ -83,8 +84,10 @@ func (r *Request) remedyPiece(plan Plan, left Set, closed windows.Tick) Piece {
 	// Only a piece for all devices replaces the rows of other windows. And the request's progress is a time, so a
 	// piece cannot leave some of its devices to the next piece.
 	inPiece := doubts.Set(left).Within(p.Ends)
-	hasOtherShape := slices.ContainsFunc(inPiece, func(e doubts.Entry) bool { return e.Obstacle.Code == reasons.OtherShape })
-	if hasOtherShape || len(p.Devices) >= doubts.MaxEntries {
+	hasOtherRows := slices.ContainsFunc(inPiece, func(e doubts.Entry) bool {
+		return e.Obstacle.Code == reasons.OtherShape || tables.HasOtherEnds(e.Cause.Code)
+	})
+	if hasOtherRows || len(p.Devices) >= doubts.MaxEntries {
 		p.Devices = nil
 	}
 	return p

@@ -205,7 +205,11 @@ func (l *Ledger) postpone(r *Request) {
 	if old := l.Rest; old != nil {
 		rest.Left = rest.Left.Join(old.Left)
 		rest.Doubtful = rest.Doubtful && old.Doubtful
-		rest.Force = rest.Force && old.Force
+
+		// The owner's consent holds only for the windows of its request.
+		forcesAll := func(r *Request) bool { return r.Force && r.Left == rest.Left }
+		rest.Force = (r.Force && old.Force) || forcesAll(r) || forcesAll(old)
+
 		if old.Left.Last() > r.Left.Last() {
 			rest.To = old.To
 			rest.Created = old.Created

@@ -86,7 +86,7 @@ func (t *Table) Take(n settings.Note, s Sight, switched, now windows.Tick) (pend
 		}
 	}
 
-	if hasOtherEnds(n.Cause) && !ends.IsEmpty() {
+	if HasOtherEnds(n.Cause) && !ends.IsEmpty() {
 		ends.Until = t.Grid().NextEnd(ends.Last() - 1) // the window that replaces the last of the earlier rows
 	}
 

@@ -80,15 +80,27 @@ func (t *Table) Affected(events windows.Span) windows.Span {
 func (t *Table) set(entries doubts.Set) {
 	grid := t.Grid()
 	t.Entries = doubts.Set(nil).With(grid, entries.Changed(func(e *doubts.Entry) {
-		if !hasOtherEnds(e.Cause.Code) {
-			e.Ends.After = grid.NextEnd(max(e.Ends.After, windows.MinTick)) - 1
+		after := max(e.Ends.After, windows.MinTick)
+		first := grid.NextEnd(after)
+		if HasOtherEnds(e.Cause.Code) { // such rows can end at any time that a query can tell from the previous end
+			first = min(first, after-after%windows.Millisecond+windows.Millisecond)
 		}
+		e.Ends.After = first - 1
 	})...)
 }
 
-// hasOtherEnds reports whether the rows with a cause may be those of other windows than the present query has.
-func hasOtherEnds(cause reasons.Code) bool {
+// HasOtherEnds reports whether the rows with a cause may be those of other windows than the present query has.
+func HasOtherEnds(cause reasons.Code) bool {
 	return cause == reasons.WindowsChanged || cause == reasons.RepairAdded || cause == reasons.KeptEarlier
+}
+
+// WithSuccessors extends the entries for rows of other windows to the present windows that replace those rows.
+func (t *Table) WithSuccessors(entries doubts.Set) doubts.Set {
+	return entries.Changed(func(e *doubts.Entry) {
+		if HasOtherEnds(e.Cause.Code) {
+			e.Ends.Until = t.Grid().NextEnd(e.Ends.Last() - 1)
+		}
+	})
 }
 
 // Add puts some windows in doubt, whatever their present state. They keep their devices and ends.
