@@ -32,6 +32,7 @@ type Hold struct {
 	Since time.Time
 
 	seen time.Time // when this process last saw the transaction
+	end  int64     // of the partition at Since, so a transaction that begins below it is at least as old
 }
 
 // String says which records are held back, and since when.
@@ -64,10 +65,10 @@ func (l *Log) noteHold(topic string, partition int32, stable, high int64) {
 
 	// A busy partition always has an open transaction, but not the same one.
 	h, known := l.holds.open[key]
-	if !known || h.Offset != stable {
-		h = Hold{Topic: topic, Partition: partition, Offset: stable, Since: now}
+	if isSame := known && h.Offset <= stable && stable < h.end; !isSame {
+		h = Hold{Topic: topic, Partition: partition, Since: now, end: high}
 	}
-	h.seen = now
+	h.Offset, h.seen = stable, now
 	l.holds.open[key] = h
 }
 

@@ -83,6 +83,25 @@ func TestOnlyATransactionThatStaysOpenIsAHold(t *testing.T) {
 	}
 }
 
+func TestAHoldLastsWhileAnyOfItsTransactionsIsOpen(t *testing.T) {
+	u := newLog(t)
+	clock, skip := skippingClock()
+	log := u.connect(t, eventlog.Options{Seeds: []string{u.seed}, Clock: clock})
+	topic := u.topic(t, "out", eventlog.TopicSpec{})
+	u.openTransaction(t, "first", record(topic, 0, "a", "open"))
+	u.openTransaction(t, "second", record(topic, 0, "b", "open"))
+
+	for _, step := range []func(){func() {}, func() { skip(2 * time.Minute) }, func() { u.term(t, "first") }} {
+		step()
+		if err := log.LookForHolds(within(t), []string{topic}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if holds := log.Holds(); len(holds) != 1 || holds[0].Offset != 1 {
+		t.Errorf("the holds are %v, want that of the second transaction", holds)
+	}
+}
+
 func TestADeniedTopicHidesNoHoldOfAnotherTopic(t *testing.T) {
 	owner, server := logtest.Start(t, logtest.Options{
 		Users:  []logserver.User{{Name: "node", Password: "secret"}, {Name: "writer", Password: "secret"}},
