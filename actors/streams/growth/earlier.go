@@ -16,13 +16,14 @@ import (
 )
 
 // No checkpoint shows a growth from before a run's start, and Kafka does not record when a topic has grown.
-// But the oldest records show it: they lie where their keys belonged with fewer partitions.
+// But the earlier records show it: they lie where their keys belonged with fewer partitions.
 
-// The bounds of a sample. The numbers of records and bytes are for each partition.
+// The bounds of a sample. The numbers of records and bytes are for each stretch of a partition.
 const (
 	samplePartitions = 16
-	sampleRecords    = 10_000
-	sampleBytes      = 1 << 20
+	sampleStretches  = 8
+	sampleRecords    = 2_000
+	sampleBytes      = 256 << 10
 	sampleTimeout    = 5 * time.Second
 )
 
@@ -61,7 +62,7 @@ func (pl *Planner) StartAcross(course *settings.Course, d pipelines.Definition, 
 	pl.noteWidth(course, widening{topic: topic, width: width})
 }
 
-// ShowsGrowth reports whether the oldest records of a topic were written when it had fewer partitions. It
+// ShowsGrowth reports whether some records of a topic were written when it had fewer partitions. It
 // reports true if it cannot read them, because needless regrouping costs only time.
 func (pl *Planner) ShowsGrowth(ctx context.Context, info eventlog.TopicInfo) bool {
 	if info.Partitions < 2 {
@@ -92,7 +93,8 @@ func (s *keySample) add(key []byte, partition int32) {
 	}
 }
 
-// sampleKeys reads the oldest records of a topic's first and last partitions, which keys leave and reach.
+// sampleKeys reads stretches of a topic's first and last partitions, which keys leave and reach. The oldest records
+// alone could all be those of one key that has not moved.
 func (pl *Planner) sampleKeys(ctx context.Context, topic string) (*keySample, error) {
 	ranges, err := pl.Log.Offsets(ctx, topic)
 	if err != nil {
@@ -106,18 +108,34 @@ func (pl *Planner) sampleKeys(ctx context.Context, topic string) (*keySample, er
 
 	sample := &keySample{partitions: map[string]int32{}}
 	for _, p := range partitions {
-		records, bytes := 0, 0
-		_, err := pl.Log.FirstMatch(ctx, topic, p, ranges[p].Start, ranges[p].Stable, func(r *eventlog.Record) (enough bool) {
-			sample.add(r.Key, p)
-			records++
-			bytes += len(r.Key) + len(r.Value)
-			return records == sampleRecords || bytes >= sampleBytes
-		})
-		if err != nil {
+		if err := pl.samplePartition(ctx, sample, topic, p, ranges[p]); err != nil {
 			return nil, err
 		}
 	}
 	return sample, nil
+}
+
+// samplePartition reads stretches at even distances, from the partition's start to its last records.
+func (pl *Planner) samplePartition(ctx context.Context, sample *keySample, topic string, p int32, all eventlog.Range) error {
+	const lastRecords = 100
+
+	next := all.Start
+	for stretch := range int64(sampleStretches) {
+		from := max(next, all.Start+(all.Stable-lastRecords-all.Start)/(sampleStretches-1)*stretch)
+		records, bytes := 0, 0
+
+		last, err := pl.Log.FirstMatch(ctx, topic, p, from, all.Stable, func(r *eventlog.Record) (enough bool) {
+			sample.add(r.Key, p)
+			next = r.Offset + 1
+			records++
+			bytes += len(r.Key) + len(r.Value)
+			return records == sampleRecords || bytes >= sampleBytes
+		})
+		if err != nil || last == nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // showsGrowth reports whether a sample of a topic with a number of partitions has a key that has moved, or will move.
