@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/sinks/encode"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows/doubts"
 )
 
@@ -120,6 +121,9 @@ func parseRequest(topic string, q url.Values) (r Request, err error) {
 	if r.Device != "" && topic != Devices {
 		return r, fmt.Errorf("only an export of %q can select a device; for a topic, use a condition such as deviceId = 'd1'", Devices)
 	}
+	if readsState(r.Where) {
+		return r, fmt.Errorf("an export cannot select rows by %s; use 'gemello sql' with that condition", syntax.StateColumn)
+	}
 	if err := topicname.Check(topic); err != nil {
 		return r, fmt.Errorf("invalid topic name %.40q: %w; a topic name must have %s", topic, err, topicname.Allowed)
 	}
@@ -140,6 +144,18 @@ func parseRequest(topic string, q url.Values) (r Request, err error) {
 		return r, errors.New("the export's end time 'to' is before its start time 'from'; swap them")
 	}
 	return r, nil
+}
+
+// readsState reports whether a condition needs the doubtful windows. The exporter reports a malformed condition.
+func readsState(condition string) bool {
+	tokens, _ := syntax.Tokenize(condition, &syntax.Options{})
+	for i, t := range tokens {
+		isMember := i > 0 && tokens[i-1].Text == "."
+		if t.Kind == syntax.TokenName && t.Text == syntax.StateColumn && !isMember {
+			return true
+		}
+	}
+	return false
 }
 
 func parseTime(q url.Values, name string) (time.Time, error) {

@@ -1,0 +1,15 @@
+package export
+
+import (
+	"net/url"
+	"testing"
+)
+
+func TestAnExportRefusesAConditionOnTheStateOfRows(t *testing.T) {
+	for condition, isRefused := range map[string]bool{"$STATE = 'final'": true, "state = '$state'": false, "a.$state = 1": false, "'": false} {
+		_, err := parseRequest("daily", url.Values{"format": {"csv"}, "where": {condition}})
+		if (err != nil) != isRefused {
+			t.Errorf("%s: got the error %v", condition, err)
+		}
+	}
+}
