@@ -72,3 +72,20 @@ func (n repairNode) reread(name string) string {
 	n.awaitText(path, `"state":"done"`)
 	return n.Must("GET", path, "")
 }
+
+func TestARenamedColumnEmptiesNoTableFurtherDownTheChain(t *testing.T) {
+	slowInParallel(t)
+	n := startWithHeat(t, "present")
+	n.applySum("daily", "n", "hourly", "day")
+	n.awaitText(n.requestRepair("daily"), `"state":"done"`)
+	n.awaitRows("daily", "3 final")
+
+	const renamed = "SELECT deviceId, System.Timestamp() AS t, SUM(heat) AS total INTO hourly FROM devices TIMESTAMP BY t GROUP BY deviceId, TumblingWindow(hour, 1)"
+	n.Must("PUT", "/pipelines/hourly", fmt.Sprintf(`{"query":%q,"delay":"1s","repair":"5d"}`, renamed))
+	n.remedy("hourly", `{}`)
+	n.awaitRows("daily", "3 outdated", "with --force")
+
+	n.applySum("daily", "total", "hourly", "day")
+	n.remedy("daily", `{}`)
+	n.awaitRows("daily", "3 final")
+}

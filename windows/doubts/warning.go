@@ -62,6 +62,9 @@ func (t *Table) Warning(reported Set) (warning.Coded, bool) {
 	text := strings.Join(sentences, ". Also, ")
 	if more := len(groups) - len(sentences); more > 0 {
 		text += fmt.Sprintf(". Further windows are in doubt for %s", plural.Count(more, "other reason"))
+		if !t.Concealed {
+			text += ", which 'gemello pipeline show' lists"
+		}
 	}
 	return warning.Coded{Code: reported.code(), Message: text}, true
 }
@@ -129,7 +132,25 @@ func (t *Table) describe(group Set) string {
 	if t.Concealed {
 		return text
 	}
+	if t.wasAcceptedAfterEdit(group) {
+		text += "; they were accepted after an edit, and a repair would apply the present query to them"
+	}
 	return text + "; " + d.Advice()
+}
+
+// wasAcceptedAfterEdit reports whether some windows have rows of an earlier query that the owner wanted to keep.
+func (t *Table) wasAcceptedAfterEdit(group Set) bool {
+	isEdit := func(e Entry) bool {
+		return e.Cause.Code == reasons.QueryChanged || e.Cause.Code == reasons.WindowsChanged
+	}
+	if isEdit(group[0]) { // the warning is about the query anyway
+		return false
+	}
+
+	return slices.ContainsFunc(t.Writers, func(w Writer) bool {
+		accepted := w.Entries.Where(func(e Entry) bool { return e.Accepted && isEdit(e) })
+		return len(group.Common(accepted)) > 0
+	})
 }
 
 // Reason returns the cause of a doubt, and any obstacle, in words that can follow "because".

@@ -11,7 +11,7 @@ import { may } from '../base/rights.js';
 /** @typedef {import('../api').DoubtfulWindows} Doubt */
 /** @typedef {(body: object, message: string) => void} Request */
 
-const MOST_SHOWN = 20;
+const MOST_SHOWN = 8;
 /** The codes of kept rows that only a forced repair writes. */
 const NEEDS_FORCE = ['empties-value', 'withdraws-row'];
 

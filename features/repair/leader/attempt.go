@@ -157,7 +157,7 @@ func (a *attempt) compute(step context.Context) (none recompute.Outcome, err err
 
 	piece := recompute.Piece{
 		Ends: p.Ends, Devices: p.Devices, Requested: p.Request != nil, Closed: a.closure.Closed, More: p.More,
-		Skips: a.skips, Careful: p.Careful(), Force: p.Force,
+		Counted: p.Counted, Skips: a.skips, DryRun: p.DryRun, Careful: p.Careful(), Force: p.Force,
 	}
 	options := a.options(place)
 	began := time.Now()
@@ -292,6 +292,7 @@ func (a *attempt) finish(outcome recompute.Outcome) error {
 	w.ledger.NoteRemarks(a.piece, outcome.Remarks, w.now())
 	if r := a.piece.Request; r != nil {
 		r.AddTotals(outcome.Totals)
+		r.Counted = outcome.Counted
 	}
 
 	a.passOn(outcome.Tables)

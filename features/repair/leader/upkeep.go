@@ -45,6 +45,8 @@ type upkeep struct {
 	uses     map[*tables.Table][]pastsql.TypeUse // of the tables that have not seen them
 	lookers  []tables.Table                      // copies of the tables, for step 2
 
+	followsChain bool // a request is due, and the pipeline reads other tables
+
 	ids       map[string]string
 	sights    map[string]tables.Sight
 	inherited map[string]doubts.Set // by topic, for an accept
@@ -97,6 +99,7 @@ func (u *upkeep) plan() error {
 	u.stamps = w.stampsOf(w.name)
 	u.requests = slices.DeleteFunc(w.ledger.Unplanned(), w.awaitsChain)
 	u.rows = len(u.requests) > 0 || w.ledger.HasReports()
+	u.followsChain = len(u.requests) > 0 && len(w.sourceTables()) > 0
 	u.uses = map[*tables.Table][]pastsql.TypeUse{}
 
 	hasEntries := false
@@ -128,6 +131,10 @@ func (w *worker) isSwitching() bool { return w.o.Settings.Course(w.name).Decidin
 // look is step 2.
 func (u *upkeep) look(ctx context.Context) (err error) {
 	w := u.worker
+	if u.followsChain { // otherwise, the marks of the corrected source would put the remedy's rows in doubt again
+		w.awaitLateReadings(ctx, w.name)
+	}
+
 	if u.rows || len(u.uses) > 0 {
 		if err := cmp.Or(w.awaitMarks(ctx), w.o.Settings.CatchUpShared(ctx)); err != nil {
 			return err

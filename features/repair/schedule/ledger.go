@@ -79,9 +79,17 @@ func (l *Ledger) Follow(plan Plan, edition uint32) {
 	l.Edition = edition
 	l.Reach = plan.Reach()
 	l.Findings = nil
-	if l.Rest != nil && l.Rest.Doubtful { // the owner has not seen the doubts that the edit adds
+
+	// The owner has not seen the doubts that the edit adds, and may want to accept them.
+	if l.Rest != nil && l.Rest.Doubtful {
 		l.Rest = nil
 	}
+	for _, r := range l.Running() {
+		if r.Doubtful {
+			r.fail("the pipeline was edited meanwhile; run the command again")
+		}
+	}
+
 	for _, r := range l.unfinished() {
 		r.start(plan)
 	}

@@ -29,6 +29,7 @@ type Piece struct {
 	// These fields describe the request. More says that the request goes on after Ends.
 	DryRun, PresentTwins, Force, More bool
 	Repair                            tables.Repair
+	Counted                           windows.Tick // see [Request.Counted]
 }
 
 // Careful reports whether the piece must keep the rows that it would withdraw, or in which it would empty a value.
@@ -148,16 +149,18 @@ func (l *Ledger) Settle(plan Plan, p Piece, guards map[string]*tables.Guard, fou
 	for topic, f := range found {
 		if t := l.Table(topic); t != nil && guards[topic] != nil {
 			t.Settle(piece, guards[topic], f, windows.TickOf(now))
-			uncomputed = slices.Concat(uncomputed, f.Kept, f.Lacking)
+			uncomputed = slices.Concat(uncomputed, f.Kept.Where(needsNoConsent), f.Lacking)
 		}
 	}
 
-	// What a remedy has kept stays pending, because an automatic repair needs no consent.
+	// An automatic repair notes in the table what it cannot compute either.
 	if p.Repair == tables.Remedy {
 		earlier := doubts.Set(answered).Within(windows.UpTo(p.Ends.After))
 		l.Round = others.with(plan, slices.Concat(earlier, doubts.Set(answered).Common(uncomputed))...)
 	}
 }
+
+func needsNoConsent(kept doubts.Entry) bool { return !kept.Obstacle.NeedsForce() }
 
 // Finish removes a piece from the pending work.
 func (l *Ledger) Finish(plan Plan, p Piece, took time.Duration, now time.Time) {

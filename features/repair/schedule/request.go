@@ -9,6 +9,8 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/repair/tables"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/doubts"
+	"github.com/gemello/gemello/windows/reasons"
 )
 
 // A ledger has at most maxRequests, of which maxRunning may be running.
@@ -30,6 +32,8 @@ type Request struct {
 	Left windows.Span
 	// Planned says that a request for the doubtful windows has got its range.
 	Planned bool
+	// Counted is the last end that the previous piece has compared, or 0. It is not stored.
+	Counted windows.Tick
 
 	Chain    []string
 	Accepted int
@@ -52,6 +56,7 @@ func (r *Request) start(plan Plan) {
 	r.Kept = nil
 	r.Findings = nil
 	r.Totals = nil
+	r.Counted = 0
 	if r.DryRun {
 		r.Result = Result{}
 	}
@@ -84,7 +89,8 @@ func (l *Ledger) nextPiece(plan Plan, r *Request, closed windows.Tick) (Piece, b
 	if r.Doubtful {
 		doubtful = l.advance(r)
 	}
-	if !r.due(plan, closed) {
+	awaitsSuccessor := r == l.Rest && !r.OpenFrom.IsZero() && closed < windows.TickOf(r.OpenFrom)
+	if !r.due(plan, closed) || awaitsSuccessor {
 		return Piece{}, false
 	}
 
@@ -94,7 +100,7 @@ func (l *Ledger) nextPiece(plan Plan, r *Request, closed windows.Tick) (Piece, b
 		p.Repair = tables.Remedy
 	}
 
-	p.Request, p.More = r, p.Ends.Last() < r.Left.Last()
+	p.Request, p.More, p.Counted = r, p.Ends.Last() < r.Left.Last(), r.Counted
 	p.DryRun, p.PresentTwins, p.Force = r.DryRun, r.PresentTwins, r.Force
 	return p, true
 }
@@ -182,33 +188,43 @@ func (l *Ledger) Conclude(plan Plan, due windows.Tick) (changed bool) {
 		r.State = pipelineapi.RepairDone
 		changed = true
 		if !r.DryRun {
-			l.postpone(r)
+			l.postpone(plan, r)
 		}
 	}
 	return changed
 }
 
 // postpone adds what is left of a request to Rest.
-func (l *Ledger) postpone(r *Request) {
-	if r.Left.IsEmpty() {
+func (l *Ledger) postpone(plan Plan, r *Request) {
+	// Rows of earlier windows that have stayed for the sake of an open window get their turn once it has closed.
+	waiting := l.curable().Within(r.wanted(plan)).Where(func(e doubts.Entry) bool { return e.Obstacle.Code == reasons.OpenSuccessor })
+	if r.Left.IsEmpty() && len(waiting) == 0 {
 		return
-	}
-
-	if r.Doubtful {
-		for _, t := range l.Tables {
-			t.Await(r.Left, windows.TickOf(r.Created))
-		}
 	}
 
 	// After an edit, Rest starts again from its From, To and Created, so those must describe all of it.
 	rest := &Request{RepairRequest: r.RepairRequest, Created: r.Created, Left: r.Left, Planned: r.Planned}
+	if len(waiting) > 0 {
+		rest.Left, rest.OpenFrom = rest.Left.Join(waiting.Span()), r.OpenFrom
+	}
+
+	if r.Doubtful {
+		for _, t := range l.Tables {
+			t.Await(rest.Left, windows.TickOf(r.Created))
+		}
+	}
+
 	if old := l.Rest; old != nil {
+		own := *rest
+		if rest.OpenFrom.IsZero() {
+			rest.OpenFrom = old.OpenFrom
+		}
 		rest.Left = rest.Left.Join(old.Left)
 		rest.Doubtful = rest.Doubtful && old.Doubtful
 
 		// The owner's consent holds only for the windows of its request.
 		forcesAll := func(r *Request) bool { return r.Force && r.Left == rest.Left }
-		rest.Force = (r.Force && old.Force) || forcesAll(r) || forcesAll(old)
+		rest.Force = (r.Force && old.Force) || forcesAll(&own) || forcesAll(old)
 
 		if old.Left.Last() > r.Left.Last() {
 			rest.To = old.To

@@ -108,8 +108,13 @@ func (t *Table) Settle(p Piece, g *Guard, found recompute.Findings, now windows.
 	)
 	t.set(left)
 
-	if p.Repair == Automatic {
+	switch p.Repair {
+	case Automatic:
 		t.keepPending(p.Pending.Without(g.frozen), found, now)
+	case Remedy: // an automatic repair must not do next what the remedy has left to the owner
+		refused := found.Kept.Where(func(e doubts.Entry) bool { return e.Obstacle.NeedsForce() })
+		t.keepPending(p.Pending.Without(t.Entries.Where(doubts.Entry.IsOpen)), recompute.Findings{Kept: refused}, now)
+	case Range:
 	}
 
 	// An incomplete row is in the set however it came to be written.
@@ -131,7 +136,7 @@ func (t *Table) rewrittenStale(written doubts.Set, now windows.Tick) doubts.Set 
 	return stale.Common(written).Changed(func(e *doubts.Entry) { e.Accepted, e.Since = false, now })
 }
 
-// keepPending keeps the pending windows in doubt that an automatic piece could not compute.
+// keepPending keeps the pending windows in doubt that a piece could not compute.
 func (t *Table) keepPending(pending doubts.Set, found recompute.Findings, now windows.Tick) {
 	as := func(state doubts.State, parts doubts.Set) doubts.Set {
 		return parts.Changed(func(e *doubts.Entry) {

@@ -104,9 +104,8 @@ func (t *Table) seeExpired(use pastsql.TypeUse, hasChanged bool, oldest, now win
 		return
 	}
 
-	t.add(expired, doubts.Doubt{
-		State: doubts.Outdated, Cause: reasons.Reason{Code: reasons.DriverChanged, Subject: use.Name}, Obstacle: reasons.Reason{Code: reasons.LostToExpiry},
-	}, now)
+	// The history counts from a reading's arrival, so only a repair can tell whether old readings have really expired.
+	t.Add(expired, reasons.Reason{Code: reasons.DriverChanged, Subject: use.Name}, now)
 }
 
 // awaiting returns the windows that can have counted the stale readings of a type, whatever their devices.

@@ -57,7 +57,7 @@ func TestAcceptedReadingsAwaitNoRereadUntilTheirDriverChangesAgain(t *testing.T)
 }
 
 func TestAChangedDriverOutdatesTheWindowsWhoseReadingsHaveExpired(t *testing.T) {
-	outdated := []string{"1-10 outdated driver-changed lost-to-expiry"}
+	outdated := []string{"1-10 outdated driver-changed"}
 	for name, c := range map[string]struct {
 		steps [][]pastsql.TypeUse
 		want  []string

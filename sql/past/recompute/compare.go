@@ -120,6 +120,12 @@ func (r *repair) compare(p *pair) error {
 		return nil
 	}
 
+	// A dry run has not written the rows of its previous piece, so it would find the same differences again.
+	isCounted := r.isCounted(label.End)
+	if isCounted && r.piece.DryRun {
+		return nil
+	}
+
 	if !p.exists() { // the row may exist under another identity
 		if err := r.survey(t); err != nil {
 			return err
@@ -135,15 +141,18 @@ func (r *repair) compare(p *pair) error {
 	}
 
 	if found := cmp.Or(out.obstacles.find(id, end, p.isKeptBy), r.lossOfValues(p, id)); found != nil {
-		r.keep(t, found, id, label.End)
-		r.addToTotals(t, p.shown(), p.shown())
+		r.keep(t, found, id, label.End, p.shown(), isCounted)
+		return nil
+	}
+
+	if lack != nil && p.computed != nil {
+		t.marked.Add(id, end, doubts.Doubt{Obstacle: lack.reason})
+	}
+	if p.agrees() && isCounted {
 		return nil
 	}
 
 	r.addToTotals(t, p.shown(), p.computed)
-	if lack != nil && p.computed != nil {
-		t.marked.Add(id, end, doubts.Doubt{Obstacle: lack.reason})
-	}
 	if p.agrees() {
 		r.outcome.Unchanged++
 		return nil

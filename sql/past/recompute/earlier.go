@@ -193,7 +193,8 @@ func (r *repair) survey(t *topic) error {
 			o.reason.Code = reasons.LooseRows
 		case r.withdraws():
 			found := r.obstacleTo(t, new(writtenRow(record, label)))
-			if found == nil || !t.succeeds(label, r.owned) { // step 4 withdraws the row, or leaves an overlap
+			leavesOverlap := !t.succeeds(label, r.owned) && !r.piece.Careful // a careful request withdraws nothing
+			if found == nil || leavesOverlap {                               // step 4 withdraws the row, or the next piece does
 				return nil
 			}
 			if found.kind == earlierRow { // such obstacles must not spread from row to row
@@ -276,7 +277,7 @@ func (r *repair) obstacleTo(t *topic, earlier *row) *obstacle {
 	var indirect *obstacle
 	for _, out := range t.outputs {
 		ends := out.successors(&earlier.label)
-		if ends.Last() > r.ends.Last() {
+		if ends.Last() > r.ends.Last() && !r.piece.Careful { // waiting would not help a careful request
 			return &obstacle{cause: causeOf(missingInput, reasons.OpenSuccessor)}
 		}
 
@@ -293,7 +294,7 @@ func (r *repair) obstacleTo(t *topic, earlier *row) *obstacle {
 		indirect = cmp.Or(indirect, out.obstacles.find(device, ends, func(o *obstacle) bool { return o.kind == earlierRow }))
 	}
 
-	if indirect == nil && r.piece.Careful {
+	if isLasting := indirect != nil && indirect.reason.Code != reasons.WithdrawsRow; r.piece.Careful && !isLasting {
 		return &obstacle{cause: causeOf(missingInput, reasons.WithdrawsRow)}
 	}
 	return indirect
@@ -331,17 +332,24 @@ func (r *repair) withdrawOrKeep(t *topic, earlier *row) error {
 		device = r.deviceOfEarlier(t, label)
 	}
 
+	isCounted := !slices.ContainsFunc(t.outputs, func(out *output) bool { return !r.isCounted(out.successors(label).Last()) })
+	if isCounted && r.piece.DryRun {
+		return nil
+	}
+
 	found := r.obstacleTo(t, earlier)
 	if !t.succeeds(label, r.owned) {
-		if leftToNextPiece := r.piece.More && label.End >= r.owned.First(); leftToNextPiece {
+		leftToNextPiece := r.piece.More && label.End >= r.owned.First()
+		if leftToNextPiece || isCounted {
 			return nil
 		}
-		found = &obstacle{cause: causeOf(earlierRow, reasons.OverlapAtEdge)}
+		if !r.piece.Careful {
+			found = &obstacle{cause: causeOf(earlierRow, reasons.OverlapAtEdge)}
+		}
 	}
 
 	if found != nil {
-		r.keep(t, found, device, label.End)
-		r.addToTotals(t, earlier, earlier)
+		r.keep(t, found, device, label.End, earlier, isCounted)
 		return nil
 	}
 

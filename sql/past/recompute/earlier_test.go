@@ -159,3 +159,43 @@ func TestTheSearchForEarlierRowsReadsNoRowsOfTheCurrentQuery(t *testing.T) {
 		t.Errorf("the request has scanned %d parts instead of %d", scans, withoutSearch)
 	}
 }
+
+// The days of two time zones never meet, so the pieces of a request overlap.
+func TestOverlappingPiecesCountEachRowOnce(t *testing.T) {
+	for name, c := range map[string]struct {
+		piece Piece
+		want  string
+	}{
+		"forced":    {Piece{}, "+5 -5 =0, 100 to 100"},
+		"a dry run": {Piece{DryRun: true}, "+5 -5 =0, 100 to 100"},
+		"careful":   {Piece{Careful: true}, "+0 -0 =0, 100 to 100"},
+	} {
+		r := started(t, sums(byDay), hourly(100, "a"))
+		p := r.compile(sums("TumblingWindow(day, 1, 'Asia/Tokyo')"))
+		emit := r.commit
+		if c.piece.DryRun {
+			emit = func(Change) error { return nil }
+		}
+
+		var all Outcome
+		var before, after float64
+		piece := c.piece
+		piece.Ends, piece.Requested, piece.Closed, piece.More = requested(0, 17).Ends, true, hour(200), true
+		for piece.Ends.First() < hour(160) {
+			o, err := p.Run(t.Context(), piece, r.o, emit)
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			all.Added, all.Withdrawn, all.Unchanged = all.Added+o.Added, all.Withdrawn+o.Withdrawn, all.Unchanged+o.Unchanged
+			for _, total := range o.Totals {
+				before, after = before+total.Before, after+total.After
+			}
+			piece.Ends, piece.Counted = windows.Span{After: o.LastEnd, Until: o.LastEnd + 24*windows.Hour}, o.Counted
+		}
+
+		if got := fmt.Sprintf("+%d -%d =%d, %v to %v", all.Added, all.Withdrawn, all.Unchanged, before, after); got != c.want {
+			t.Errorf("%s: got %s, want %s", name, got, c.want)
+		}
+	}
+}

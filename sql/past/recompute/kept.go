@@ -8,10 +8,13 @@ import (
 	"github.com/gemello/gemello/windows/doubts"
 )
 
-// keep notes a row that an obstacle has kept from being repaired.
-func (r *repair) keep(t *topic, o *obstacle, device string, end windows.Tick) {
+// keep notes that an obstacle has kept a row from being repaired. shown is nil if the row stays absent.
+func (r *repair) keep(t *topic, o *obstacle, device string, end windows.Tick, shown *row, isCounted bool) {
 	t.kept.Add(device, windows.Instant(end), doubts.Doubt{Obstacle: o.reason})
-	r.report(o, windows.Instant(end), 1)
+	if !isCounted {
+		r.report(o, windows.Instant(end), 1)
+		r.addToTotals(t, shown, shown)
+	}
 }
 
 // report adds some rows to [Outcome.Kept].

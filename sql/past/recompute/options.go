@@ -28,10 +28,14 @@ type Piece struct {
 	Closed windows.Tick
 	// More says that the request goes on after Ends.
 	More bool
+	// Counted is [Outcome.Counted] of the request's previous piece, or 0. Pieces can overlap, and no row counts twice.
+	Counted windows.Tick
 
 	// Skips reports whether the piece must leave alone any of some windows of a result topic. The device is "" for
 	// a row of several devices. Skips may be nil.
 	Skips func(topic, device string, ends windows.Span) bool
+	// DryRun says that the caller writes none of the changes.
+	DryRun bool
 	// Careful keeps a row that would be withdrawn, or lose a value.
 	Careful bool
 	// Force also replaces a row that may have counted late readings which were lost afterwards.
@@ -96,6 +100,8 @@ type Outcome struct {
 	Totals []Total
 	// LastEnd is the last of [Piece.Ends], or later if the piece has grown. A request continues after it.
 	LastEnd windows.Tick
+	// Counted is the last end that the piece has compared. It is after LastEnd if the piece overlaps the next one.
+	Counted windows.Tick
 	// Records is how many records of the sources were read.
 	Records int64
 	// Remarks counts the records and values that were not used as they were sent.

@@ -111,6 +111,7 @@ func (p *Pipeline) Run(ctx context.Context, piece Piece, o Options, emit func(Ch
 
 	r.reportUnmet()
 	r.outcome.LastEnd = r.owned.Last()
+	r.outcome.Counted = r.ends.Last()
 	r.outcome.Tables = map[string]Findings{}
 	for _, t := range r.topics {
 		r.outcome.Tables[t.name] = r.findings(t)
@@ -167,6 +168,11 @@ func (r *repair) compute() error {
 func (r *repair) wants(device string) bool {
 	_, listed := slices.BinarySearch(r.piece.Devices, device)
 	return listed || r.piece.Devices == nil
+}
+
+// isCounted reports whether the request's previous piece has counted the rows with an end.
+func (r *repair) isCounted(end windows.Tick) bool {
+	return r.piece.Counted != 0 && end <= r.piece.Counted
 }
 
 // groupOf returns the values of a row's group, which are valid until the next call. A damaged group has none.
