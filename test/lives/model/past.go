@@ -54,7 +54,12 @@ func (p Past) isPromised() bool {
 		return true
 	}
 
-	// Without repair, only a request makes a window right again once anything but a loss has touched it.
+	// Without repair, only lost input puts a row in doubt, and even a request counts stale readings as they are.
+	if slices.ContainsFunc(p.Readings(), p.AwaitsReread) {
+		return false
+	}
+
+	// And only a request makes a window right again once anything but a loss has touched it.
 	return !slices.ContainsFunc(p.Events(), func(e Event) bool {
 		isTouch := !slices.Contains([]Kind{Repaired, Remedied, Accepted, Reread, Restored, InputLost}, e.Kind)
 		return isTouch && !p.IsRepairedAfter(e)
