@@ -23,7 +23,10 @@ func (a *Admin) mountedRoutes() []rest.Route {
 		a.seriesRoutes(),
 		a.routingRoutes(),
 		a.conditionRoutes(),
-		export.Routes(export.Options{Exporter: a.o.Exports, Doubts: a.doubtsOf, Endless: a.Endless, TakeFilter: a.pools.takeFilter, Pools: a.o.Pools, Logger: a.Log, Now: a.Now}),
+		export.Routes(export.Options{
+			Exporter: a.o.Exports, Doubts: a.doubtsOf, HeldBack: a.heldBack,
+			Endless: a.Endless, TakeFilter: a.pools.takeFilter, Pools: a.o.Pools, Logger: a.Log, Now: a.Now,
+		}),
 		topicapi.Routes(a.o.TopicManager),
 	)
 }

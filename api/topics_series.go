@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/api/series"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/users"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/sinks/rows"
 	"github.com/gemello/gemello/windows/doubts"
 	"github.com/gemello/gemello/windows/rowid/newest"
@@ -20,6 +21,8 @@ import (
 type Doubts interface {
 	// DoubtsOf returns those of a topic, as far as the user may see them.
 	DoubtsOf(ctx context.Context, user users.User, topic string) (doubts.Table, error)
+	// HeldBack returns a warning if open transactions keep rows from a topic.
+	HeldBack(user users.User, topic string) []warning.Coded
 }
 
 func (a *Admin) seriesRoutes() []rest.Route {
@@ -86,4 +89,11 @@ func (a *Admin) doubtsOf(ctx context.Context, user users.User, topic string) (do
 		return doubts.Table{}, nil
 	}
 	return a.o.Doubts.DoubtsOf(ctx, user, topic)
+}
+
+func (a *Admin) heldBack(user users.User, topic string) []warning.Coded {
+	if a.o.Doubts == nil {
+		return nil
+	}
+	return a.o.Doubts.HeldBack(user, topic)
 }

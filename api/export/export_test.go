@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/internal/users"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/windows/doubts"
 )
 
@@ -33,6 +34,7 @@ func serve(t *testing.T, stop context.Context, export exporterFunc) func(query, 
 	route := Routes(Options{
 		Exporter: export, Logger: slog.New(slog.DiscardHandler), Now: time.Now,
 		Doubts:     func(context.Context, users.User, string) (doubts.Table, error) { return doubts.Table{}, nil },
+		HeldBack:   func(users.User, string) []warning.Coded { return nil },
 		TakeFilter: func(context.Context, string) (*share.Lease, error) { return nil, nil },
 		Endless:    func(*rest.Call) (context.Context, context.CancelFunc) { return context.WithCancel(stop) },
 	})[0]

@@ -60,6 +60,8 @@ type Options struct {
 	Exporter Exporter
 	// Doubts returns the doubtful windows of a topic, as far as the user may see them.
 	Doubts func(ctx context.Context, user users.User, topic string) (doubts.Table, error)
+	// HeldBack returns a warning if open transactions keep rows from a topic.
+	HeldBack func(user users.User, topic string) []warning.Coded
 	// Endless returns a context that ends when the client has left or the node stops.
 	Endless func(*rest.Call) (context.Context, context.CancelFunc)
 	// TakeFilter takes the memory for a filter condition, which may be empty.
@@ -111,6 +113,10 @@ func (h *handler) export(ctx context.Context, c *rest.Call) error {
 	d := Download{ContentType: r.Format.ContentType(), Filename: r.Topic + "." + string(r.Format), Now: h.Now, Logger: h.Logger.With("topic", r.Topic)}
 	return d.Send(ctx, c, func(w *Response) (Status, error) {
 		r.Progress, r.Warn = w.Progress, w.Warn
+		for _, held := range h.HeldBack(c.User, r.Topic) {
+			w.Warn(held)
+		}
+
 		rows, err := h.Exporter.Export(ctx, r, w)
 		return Status{Rows: rows}, err
 	})

@@ -52,6 +52,8 @@ type Service interface {
 	Describe(ctx context.Context, user users.User, source string) (sql.SourceTable, error)
 	// DoubtsOf returns the doubtful windows of a source that the user may read, as far as the user may see them.
 	DoubtsOf(ctx context.Context, user users.User, source string) (doubts.Table, error)
+	// HeldBack returns a warning if open transactions keep rows from a source.
+	HeldBack(user users.User, source string) []warning.Coded
 	// Start adds a query to the list that admins see, and waits for its place. The caller must run the
 	// query with the returned context, and then release the place.
 	//

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/export"
 	"github.com/gemello/gemello/features"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
@@ -111,6 +112,10 @@ func TestATransactionThatHoldsBackATopicIsNamed(t *testing.T) {
 	}
 	if got := n.heldBack("devices"); got != nil {
 		t.Errorf("a query of the devices has the warnings %q", got)
+	}
+	_, frames := n.Do("GET", n.Info.Admin+"/api/v1/topics/results/export?format=jsonl", "", "Authorization", "Bearer "+n.Secret, "Accept", export.FramesType)
+	if !strings.Contains(frames, history.HeldBack) {
+		t.Errorf("an export does not warn: %q", frames)
 	}
 	if !hasProblem() || problem.State != api.Degraded || strings.Contains(problem.Cause, "foreign") {
 		t.Errorf("the problem is %+v", problem)

@@ -9,9 +9,9 @@ import (
 	"github.com/gemello/gemello/persistence/history"
 )
 
-// heldBack returns one warning if open transactions keep rows from a source that was just opened. The
+// HeldBack returns one warning if open transactions keep rows from a source that was just opened. The
 // range of the query does not matter, because the hidden rows can have any time.
-func (s *Service) heldBack(user users.User, source string) []warning.Coded {
+func (s *Service) HeldBack(user users.User, source string) []warning.Coded {
 	if s.Holds == nil {
 		return nil
 	}

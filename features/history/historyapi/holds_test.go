@@ -20,7 +20,7 @@ func TestTheWarningAboutAHoldNamesOnlyTopicsThatTheUserMayRead(t *testing.T) {
 		{user: users.User{Name: "root", Role: users.Admin}, named: true},
 		{user: users.User{Name: "ana", Role: users.Viewer, Topics: []string{"totals"}}},
 	} {
-		got := b.service.heldBack(c.user, "totals")
+		got := b.service.HeldBack(c.user, "totals")
 		if len(got) != 1 || got[0].Code != history.HeldBack || strings.Contains(got[0].Message, "wages") != c.named {
 			t.Errorf("%s gets the warnings %v", c.user.Name, got)
 		}

@@ -89,7 +89,7 @@ func (r permittedReader) Open(ctx context.Context, source string, f history.Filt
 		s.Warnings = append(s.Warnings, r.service.Stale(f, s)...)
 	}
 	if err == nil {
-		s.Warnings = append(s.Warnings, r.service.heldBack(r.user, source)...)
+		s.Warnings = append(s.Warnings, r.service.HeldBack(r.user, source)...)
 	}
 	// The topic is not looked up first, because after a restore it may have a history but no log.
 	if errors.Is(err, eventlog.ErrNoTopic) {
