@@ -21,8 +21,8 @@ func (l *life) checkCurable(left []doubt) {
 			continue
 		}
 
-		// The hub has the remedy's order, and waits for a window to close.
-		if d.row != nil && d.isRight() && slices.Equal(d.codes, []string{"pendingRows"}) && l.hasRowsOfOldWindows(d.Table) {
+		// The hub has the remedy's order, and waits for a window to close. The life's last rest judges the row again.
+		if d.row != nil && slices.Equal(d.codes, []string{"pendingRows"}) && l.hasRowsOfOldWindows(d.Table) {
 			continue
 		}
 

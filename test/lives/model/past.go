@@ -269,6 +269,12 @@ func (p Past) HadExpiredAt(t time.Time) bool {
 // HasInput reports whether all of the row's input still exists.
 func (p Past) HasInput(now time.Time) bool {
 	isGone := func(r Reading) bool { return !r.Exists() }
-	overlapsGap := func(e Event) bool { return e.Gap.Overlaps(p.Pipeline.Input(p.Window)) }
-	return !p.HadExpiredAt(now) && !slices.ContainsFunc(p.Readings(), isGone) && !slices.ContainsFunc(p.Events(Restored, InputLost), overlapsGap)
+
+	// The hub accepts readings that are dated five minutes ahead, so the gap may have had some for the next window.
+	overlapsGap := func(e Event) bool {
+		reach := Span{From: e.Gap.From, To: e.Gap.To.Add(5 * time.Minute)}
+		isLoss := (e.Kind == Restored || e.Kind == InputLost) && !e.Gap.IsEmpty()
+		return isLoss && reach.Overlaps(p.Pipeline.Input(p.Window))
+	}
+	return !p.HadExpiredAt(now) && !slices.ContainsFunc(p.Readings(), isGone) && !slices.ContainsFunc(p.Hub.Events, overlapsGap)
 }
