@@ -171,6 +171,15 @@ func (w *worker) passOn(source *tables.Table, repair tables.Repair, written, cur
 	}
 }
 
+// hasAcceptingReader reports whether a pipeline further down the chain has accepted windows.
+func (w *worker) hasAcceptingReader() bool {
+	hasAccepted := func(t *tables.Table) bool { return slices.ContainsFunc(t.Entries, doubts.Entry.IsAccepted) }
+	return slices.ContainsFunc(w.known.Graph().Chain(w.name), func(name string) bool {
+		reader := w.workers[name]
+		return reader != nil && slices.ContainsFunc(reader.ledger.Tables, hasAccepted)
+	})
+}
+
 // inheritedBy returns the windows of a table that are in doubt because of a pipeline further up the chain.
 func (s *Service) inheritedBy(ctx context.Context, t *tables.Table) (inherited doubts.Set, _ error) {
 	if err := s.o.Doubts.CatchUp(ctx); err != nil {

@@ -183,6 +183,10 @@ func (w *worker) abandon() {
 
 // mark adds marks to the ledger.
 func (w *worker) mark(list []marks.Mark) {
+	if w.hasAcceptingReader() {
+		w.ledger.RenewDoubts(list, w.now())
+	}
+
 	w.ledger.Mark(w.plan, list, w.now())
 	w.changed = true
 	pause.Wake(w.wake)

@@ -143,6 +143,16 @@ func (l *Ledger) Mark(plan Plan, list []marks.Mark, now time.Time) {
 	}
 }
 
+// RenewDoubts gives a new entry to the outdated windows that marks can affect. No repair writes those windows, so a
+// reader that has accepted the earlier doubt would not learn of the marks otherwise.
+func (l *Ledger) RenewDoubts(list []marks.Mark, now time.Time) {
+	since := windows.TickOf(now)
+	for _, t := range l.Tables {
+		outdated := t.Frozen().Where(doubts.Entry.IsOpen)
+		t.Add(windowsOf(list, t.Affected, since).Common(outdated), reasons.Reason{Code: reasons.InputChanged}, since)
+	}
+}
+
 func windowsOf(list []marks.Mark, affected func(events windows.Span) windows.Span, since windows.Tick) (entries doubts.Set) {
 	for _, m := range list {
 		entries = append(entries, pendingEntry(m.Device, affected(m.Events), since))

@@ -36,7 +36,9 @@ func (t *Table) seen(uses []pastsql.TypeUse) map[string]SeenType {
 	all := map[string]SeenType{}
 	if len(t.Types) < len(uses)+maxDeleted {
 		for name, old := range t.Types {
-			all[name] = SeenType{Drivers: old.Drivers}
+			if old.Drivers != nil {
+				all[name] = SeenType{Drivers: old.Drivers}
+			}
 		}
 	}
 
@@ -49,8 +51,6 @@ func (t *Table) seen(uses []pastsql.TypeUse) map[string]SeenType {
 		}
 		all[use.Name] = seen
 	}
-
-	maps.DeleteFunc(all, func(_ string, seen SeenType) bool { return seen.Drivers == nil && seen.Stale == 0 })
 	return all
 }
 
@@ -67,14 +67,15 @@ func (t *Table) unawaited(uses []pastsql.TypeUse) doubts.Set {
 func (t *Table) SeeTypes(uses []pastsql.TypeUse, oldest, now windows.Tick) (pending doubts.Set) {
 	next := t.seen(uses)
 	for _, use := range uses {
-		before := t.Types[use.Name]
+		before, wasSeen := t.Types[use.Name]
 		if t.Output == nil || (before.Stale == next[use.Name].Stale && slices.Equal(before.Drivers, use.Drivers)) {
 			continue
 		}
 
 		// A further driver, such as that for a new firmware, leaves the earlier readings as they are.
 		isGone := func(driver uint32) bool { return !slices.Contains(use.Drivers, driver) }
-		hasChanged := slices.ContainsFunc(before.Drivers, isGone)
+		gainsField := wasSeen && before.Drivers == nil && use.Drivers != nil
+		hasChanged := gainsField || slices.ContainsFunc(before.Drivers, isGone)
 
 		t.seeExpired(use, hasChanged, oldest, now)
 		if !use.Arrived.IsEmpty() {

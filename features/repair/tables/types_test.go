@@ -62,11 +62,12 @@ func TestAChangedDriverOutdatesTheWindowsWhoseReadingsHaveExpired(t *testing.T) 
 		steps [][]pastsql.TypeUse
 		want  []string
 	}{
-		"a first type":             {steps: [][]pastsql.TypeUse{meter(1)}},
-		"a further driver":         {steps: [][]pastsql.TypeUse{meter(1), meter(1, 2)}},
-		"a deleted type":           {steps: [][]pastsql.TypeUse{meter(1), nil, meter(1)}},
-		"a changed driver":         {steps: [][]pastsql.TypeUse{meter(1), meter(2)}, want: outdated},
-		"a successor of that name": {steps: [][]pastsql.TypeUse{meter(1), nil, meter(2)}, want: outdated},
+		"a first type":              {steps: [][]pastsql.TypeUse{meter(1)}},
+		"a further driver":          {steps: [][]pastsql.TypeUse{meter(1), meter(1, 2)}},
+		"a deleted type":            {steps: [][]pastsql.TypeUse{meter(1), nil, meter(1)}},
+		"a changed driver":          {steps: [][]pastsql.TypeUse{meter(1), meter(2)}, want: outdated},
+		"a new field for the query": {steps: [][]pastsql.TypeUse{meter(), meter(1)}, want: outdated},
+		"a successor of that name":  {steps: [][]pastsql.TypeUse{meter(1), nil, meter(2)}, want: outdated},
 	} {
 		t.Run(name, func(t *testing.T) {
 			table := newTable()
