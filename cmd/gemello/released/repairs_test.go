@@ -83,7 +83,8 @@ func (h repairedHub) awaitDoubts(name string, want ...string) {
 		var lines []string
 		for _, d := range p.Doubts {
 			// The reread has marked the window that was open then, whose repair may or may not have run by now.
-			if d.Cause == "input-changed" {
+			// After a restore, that repair adds its obstacle to the sensors' part of the lost windows.
+			if isTried := d.Cause == "restored" && d.Device != ""; isTried || d.Cause == "input-changed" {
 				continue
 			}
 
