@@ -54,8 +54,10 @@ func (p Past) isPromised() bool {
 		return true
 	}
 
-	// Without repair, only lost input puts a row in doubt, and even a request counts stale readings as they are.
-	if slices.ContainsFunc(p.Readings(), p.AwaitsReread) {
+	// Without repair, only lost input puts a row in doubt. Even a request counts stale readings as they are, and it
+	// keeps a row that may have counted erased late readings.
+	mayStay := len(p.Events(Erased)) > 0 && len(p.Events(LateArrived)) > 0
+	if mayStay || slices.ContainsFunc(p.Readings(), p.AwaitsReread) {
 		return false
 	}
 
@@ -149,7 +151,14 @@ func (p Past) MayStay(t Totals) bool {
 	for i := range unerased.Readings {
 		unerased.Readings[i].Erased = false
 	}
-	return unerased.Rows(p.Pipeline.Name)[p.Key] == t
+	if unerased.Rows(p.Pipeline.Name)[p.Key] == t {
+		return true
+	}
+
+	// No reread reaches an erased reading, so it counts with its stored value, like all others that are not stale.
+	isStale := func(r Reading) bool { return !r.Erased && p.AwaitsReread(r) }
+	unerased.Type = nil
+	return !slices.ContainsFunc(p.Readings(), isStale) && unerased.Rows(p.Pipeline.Name)[p.Key] == t
 }
 
 // IsAccepted reports whether the owner has agreed to a row as it is. That holds until the right row changes.
@@ -165,9 +174,15 @@ func (p Past) IsAccepted(got []Totals) bool {
 		kept, wasKept := e.Kept[name][p.Key]
 		then, existed := e.Rows[name][p.Key]
 		isErased := slices.ContainsFunc(p.Events(Erased), func(erasure Event) bool { return erasure.IsAfter(e) && p.Concerns(erasure.Device) })
-		isUnchanged := (right == then && exists == existed) || isErased
+		isUnchanged := (right == then && exists == existed) || isErased || p.hasOnlyLostReadings()
 		return (wasKept && isUnchanged && slices.Equal(got, kept)) || p.wasOpenAt(e) || p.readsKeptRow(e)
 	})
+}
+
+// hasOnlyLostReadings reports whether the hub has never known the row's readings, so no later driver can change them.
+func (p Past) hasOnlyLostReadings() bool {
+	readings := p.Readings()
+	return len(readings) > 0 && !slices.ContainsFunc(readings, func(r Reading) bool { return !r.Lost })
 }
 
 // wasOpenAt reports whether an accept has covered the window before its row was written.
