@@ -137,6 +137,9 @@ func writerOf(t *tables.Table, p *graph.Pipeline, stamps *settings.Stamps, pendi
 
 	w.Entries = doubts.Set(nil).With(grid, entries.Changed(func(e *doubts.Entry) {
 		e.Pipeline = t.Pipeline
+		if output != nil && !tables.HasOtherEnds(e.Cause.Code) { // cutting can leave an entry until just before the next end
+			e.Ends = output.Trim(e.Ends)
+		}
 		if obstacle != "" && e.IsOpen() { // no repair is going to come
 			if e.State == doubts.Pending {
 				e.State = doubts.Outdated
