@@ -85,7 +85,8 @@ func (r *Request) remedyPiece(plan Plan, left Set, closed windows.Tick) Piece {
 	// piece cannot leave some of its devices to the next piece.
 	inPiece := doubts.Set(left).Within(p.Ends)
 	hasOtherRows := slices.ContainsFunc(inPiece, func(e doubts.Entry) bool {
-		return e.Obstacle.Code == reasons.OtherShape || tables.HasOtherEnds(e.Cause.Code)
+		metOtherRows := slices.Contains([]reasons.Code{reasons.OtherShape, reasons.WithdrawsRow, reasons.OpenSuccessor}, e.Obstacle.Code)
+		return metOtherRows || tables.HasOtherEnds(e.Cause.Code)
 	})
 	if hasOtherRows || len(p.Devices) >= doubts.MaxEntries {
 		p.Devices = nil
