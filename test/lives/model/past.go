@@ -55,8 +55,8 @@ func (p Past) isPromised() bool {
 	}
 
 	// Without repair, only lost input puts a row in doubt. Even a request counts stale readings as they are, and it
-	// keeps a row that may have counted erased late readings.
-	mayStay := len(p.Events(Erased)) > 0 && len(p.Events(LateArrived)) > 0
+	// keeps a row that may have counted erased readings, whatever else has changed.
+	mayStay := len(p.Events(Erased)) > 0 && len(p.Events(LateArrived, InputChanged, Edited, TypeEdited)) > 0
 	if mayStay || slices.ContainsFunc(p.Readings(), p.AwaitsReread) {
 		return false
 	}
