@@ -130,7 +130,12 @@ func (w *worker) awaitsChain(r *schedule.Request) bool {
 	g := w.known.Graph()
 	for name, other := range w.workers {
 		runsToo := slices.ContainsFunc(other.ledger.Running(), func(o *schedule.Request) bool { return o.ID == r.ID })
-		if other != w && runsToo && slices.Contains(g.Chain(name), w.name) && !slices.Contains(g.Chain(w.name), name) {
+		if other == w || !runsToo {
+			continue
+		}
+
+		// In a circle of pipelines, none is before another.
+		if isBefore := slices.Contains(g.Chain(name), w.name) && !slices.Contains(g.Chain(w.name), name); isBefore {
 			return true
 		}
 	}

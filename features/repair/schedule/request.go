@@ -214,23 +214,27 @@ func (l *Ledger) postpone(plan Plan, r *Request) {
 		}
 	}
 
-	if old := l.Rest; old != nil {
-		own := *rest
-		if rest.OpenFrom.IsZero() {
-			rest.OpenFrom = old.OpenFrom
-		}
-		rest.Left = rest.Left.Join(old.Left)
-		rest.Doubtful = rest.Doubtful && old.Doubtful
-
-		// The owner's consent holds only for the windows of its request.
-		forcesAll := func(r *Request) bool { return r.Force && r.Left == rest.Left }
-		rest.Force = (r.Force && old.Force) || forcesAll(&own) || forcesAll(old)
-
-		if old.Left.Last() > r.Left.Last() {
-			rest.To = old.To
-			rest.Created = old.Created
-		}
+	if l.Rest != nil {
+		rest.absorb(l.Rest)
 	}
 	rest.From = rest.Left.After.Time()
 	l.Rest = rest
+}
+
+// absorb adds the earlier Rest to a new one.
+func (r *Request) absorb(old *Request) {
+	both := r.Left.Join(old.Left)
+
+	// The owner's consent holds only for the windows of its request.
+	bothForce := r.Force && old.Force
+	forcesAll := func(one *Request) bool { return one.Force && one.Left == both }
+	r.Force = bothForce || forcesAll(r) || forcesAll(old)
+
+	if r.OpenFrom.IsZero() {
+		r.OpenFrom = old.OpenFrom
+	}
+	if old.Left.Last() > r.Left.Last() {
+		r.To, r.Created = old.To, old.Created
+	}
+	r.Left, r.Doubtful = both, r.Doubtful && old.Doubtful
 }
