@@ -2,6 +2,7 @@ package destination
 
 import (
 	"context"
+	"errors"
 	"io"
 	"time"
 )
@@ -9,6 +10,9 @@ import (
 // ProbeName is the file that a check writes to a destination. Readers skip names that begin with a
 // dot.
 const ProbeName = ".gemello-check"
+
+// ErrCannotTell means that a file may or may not exist, because the credentials allow only writing.
+var ErrCannotTell = errors.New("cannot tell whether the file exists; allow the credentials to read and list files")
 
 // A Writer stores whole files under names such as date=2030-01-02/x.parquet. Its methods may be
 // called from several goroutines, and its errors contain no secret.
@@ -18,8 +22,8 @@ type Writer interface {
 	// Prepare removes what earlier writers have left of incomplete files whose base names begin
 	// with prefix.
 	Prepare(ctx context.Context, prefix string) error
-	// Exists reports whether a file is there. It returns false if the credentials do not allow
-	// the question.
+	// Exists reports whether a file is there. It returns [ErrCannotTell] if the credentials do not
+	// allow the question.
 	Exists(ctx context.Context, name string) (bool, error)
 	// Put creates or replaces a file in one step, with the content that write produces.
 	Put(ctx context.Context, name, contentType string, write func(io.Writer) error) error

@@ -121,8 +121,10 @@ func (b *Bucket) Prepare(context.Context, string) error { return nil }
 func (b *Bucket) Exists(ctx context.Context, name string) (bool, error) {
 	_, err := clientOf(b).StatObject(ctx, b.name, path.Join(b.prefix, name), minio.StatObjectOptions{})
 	switch minio.ToErrorResponse(err).StatusCode {
-	case http.StatusNotFound, http.StatusForbidden:
+	case http.StatusNotFound:
 		return false, nil
+	case http.StatusForbidden:
+		return false, ErrCannotTell
 	case http.StatusBadRequest:
 		// The response to HEAD has no body. A write gets the reason, such as an expired token.
 		return false, cmp.Or(b.Check(ctx), b.explain("write to", err))

@@ -1,6 +1,7 @@
 package file
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -61,12 +62,16 @@ func (c *container) Check(ctx context.Context) error {
 func (c *container) Prepare(context.Context, string) error { return nil }
 
 func (c *container) Exists(ctx context.Context, name string) (bool, error) {
-	if c.remote == nil {
-		return false, c.Check(ctx)
+	if c.remote == nil { // OwnBlobs only writes
+		return false, cmp.Or(c.Check(ctx), destination.ErrCannotTell)
 	}
+
 	_, err := c.remote.Stat(ctx, name)
-	if errors.Is(err, fs.ErrNotExist) || forbidden(err) {
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
 		return false, nil
+	case forbidden(err):
+		return false, destination.ErrCannotTell
 	}
 	return err == nil, c.explain(err)
 }

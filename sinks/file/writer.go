@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gemello/gemello/persistence/destination"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/encode"
@@ -98,8 +99,10 @@ func (w *writer) recover(ctx context.Context) error {
 	if pending == nil {
 		return nil
 	}
+
+	// In doubt, the file is written again. Its name was free or unique, so it can replace only itself.
 	exists, err := w.sink.destination.Exists(ctx, pending.Name)
-	if err != nil {
+	if err != nil && !errors.Is(err, destination.ErrCannotTell) {
 		return err
 	}
 	if exists {
@@ -293,10 +296,18 @@ func (w *writer) closeFile(ctx context.Context, next int64) error {
 
 // freeName returns the name of a new file. After the log was set back, an older file can have the same
 // offsets, and that file is the only copy of its rows.
+//
+// A name that cannot be checked counts as taken. A conditional write would not do instead: some servers
+// ignore the condition, and a writer that repeats a pending file could not tell whether the file in
+// its way is its own or an older one.
 func (w *writer) freeName(ctx context.Context, f *openFile, next int64) (string, error) {
 	stem := fmt.Sprintf("date=%s/%s%012d-%012d", f.first.UTC().Format(time.DateOnly), w.namePrefix(), f.from, next-1)
 	name := fmt.Sprintf("%s.%s", stem, w.sink.format)
+
 	taken, err := w.sink.destination.Exists(ctx, name)
+	if errors.Is(err, destination.ErrCannotTell) {
+		taken, err = true, nil
+	}
 	if taken {
 		name = fmt.Sprintf("%s-%d.%s", stem, w.sink.o.Now().UnixMilli(), w.sink.format)
 	}
