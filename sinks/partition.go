@@ -32,6 +32,8 @@ type partition struct {
 
 	// Owned by the goroutine of Worker.Run.
 	committed eventlog.GroupOffset // what the consumer group has
+	copied    eventlog.GroupOffset // what the copy of the position has
+	copiedAt  time.Time            // of the last attempt to write the copy
 	cancel    context.CancelFunc   // nil while the partition is stopped
 	done      chan struct{}
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -114,12 +115,23 @@ func (w *Worker) beginFingerprints(ctx context.Context, partitions []*partition)
 	return nil
 }
 
-// load returns partitions at the offsets of the consumer group, or else where a new sink begins.
+// load returns partitions at the offsets of the consumer group, or else at the copies of those offsets,
+// or else where a new sink begins.
 func (w *Worker) load(ctx context.Context, numbers []int32) ([]*partition, error) {
 	committed, err := w.o.Log.OffsetsWithMetadata(ctx, w.o.Group, w.o.Topic)
 	if err != nil {
 		return nil, err
 	}
+
+	missing := slices.DeleteFunc(slices.Clone(numbers), func(n int32) bool {
+		_, ok := committed[n]
+		return ok
+	})
+	copies, err := w.readCopies(ctx, missing)
+	if err != nil {
+		return nil, err
+	}
+
 	ranges, err := w.o.Log.Offsets(ctx, w.o.Topic)
 	if err != nil {
 		return nil, err
@@ -130,7 +142,7 @@ func (w *Worker) load(ctx context.Context, numbers []int32) ([]*partition, error
 		if !ok {
 			continue
 		}
-		p := &partition{w: w, topic: w.topic, number: n, committed: eventlog.GroupOffset{Offset: -1}, wake: make(chan struct{}, 1)}
+		p := &partition{w: w, topic: w.topic, number: n, committed: noPosition, copied: noPosition, wake: make(chan struct{}, 1)}
 		if !w.upgraded() {
 			p.fingerprintsFrom = never
 		}
@@ -138,13 +150,16 @@ func (w *Worker) load(ctx context.Context, numbers []int32) ([]*partition, error
 		if c, ok := committed[n]; ok && p.adopt(c, r.High) {
 			p.delivered, p.committed = c.Offset, c
 		}
+		if c, ok := copies[n]; ok && p.adopt(c, r.High) {
+			p.delivered = c.Offset
+		}
 		p.reached, partitions = p.delivered, append(partitions, p)
 	}
 	return partitions, nil
 }
 
 // refreshInterval is how often unchanged offsets are committed again. The log deletes the offsets
-// of a group that has not committed for some days, and an idle sink would then start over.
+// of a group that has not committed for some days, and tools would then show no lag for an idle sink.
 const refreshInterval = time.Hour
 
 // commit writes the delivered offsets that have changed to the consumer group.

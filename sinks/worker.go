@@ -21,6 +21,7 @@ type WorkerOptions struct {
 	Name  string
 	ID    string // see Partition.SinkID; "": the offsets in Group are used whoever committed them
 	Moves int    // see Partition.Moves
+	Hub   string // the hub's name
 	HubID string
 	Topic string
 	Group string // the consumer group that receives the delivered offsets; see Group
@@ -35,14 +36,13 @@ type WorkerOptions struct {
 	Upgraded func() bool
 
 	Log             *eventlog.Log
-	Appender        *eventlog.Appender // writes the dead letters
+	Appender        *eventlog.Appender // writes the dead letters and the copies of positions
 	DeadLetterTopic string
 	// DeadLetterRow returns the row that describes a record that was not delivered. nil: a row
 	// with the reason "sink".
 	DeadLetterRow func(r *Record, cause error) []byte
 
 	// Only a worker that retries dead letters needs the following.
-	Hub         string    // the hub's name
 	Created     time.Time // when the sink got its ID
 	Destination string    // changes when the sink gets another destination
 	Process     string    // a word that is the same for the workers whose counts the caller adds up
@@ -181,6 +181,9 @@ func (w *Worker) sync(running context.Context, tick int) {
 	}
 	if err == nil && tick%commitTicks == 0 {
 		err = w.commit(ctx, w.assigned())
+		if err == nil {
+			w.copyPositions(ctx, w.assigned(), false)
+		}
 	}
 	if running.Err() == nil {
 		w.mu.Lock()
@@ -259,6 +262,8 @@ func (w *Worker) release(ctx context.Context, partitions []*partition) {
 	stopAll(partitions)
 	if err := w.commit(ctx, partitions); err != nil {
 		w.o.Logger.Warn("cannot save a sink's position, so some records may be delivered again", "err", err)
+	} else {
+		w.copyPositions(ctx, partitions, true)
 	}
 	w.forget(partitions)
 }

@@ -96,7 +96,7 @@ func (rt *Router) startWebhook(name string) *webhook {
 	ctx, cancel := context.WithCancel(context.Background())
 	w := &webhook{sink: &webhookSink{router: rt, name: name}, cancel: cancel, done: make(chan struct{})}
 	w.worker = sinks.NewWorker(sinks.WorkerOptions{
-		Name: "webhook:" + name, Topic: topic, Group: topic, Sink: w.sink,
+		Name: "webhook:" + name, Hub: rt.Hub, Topic: topic, Group: topic, Sink: w.sink,
 		// The node that runs a partition's devices posts their messages.
 		Mine: func(p int32) bool { return p < rt.Registry.Partitions() && rt.Registry.Runs(p) },
 		Log:  rt.Log, Appender: rt.Appender, DeadLetterTopic: rt.topics.DeadLetter,

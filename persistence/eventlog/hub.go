@@ -161,7 +161,7 @@ func SnapshotsTopic(hub string, partitions int32) TopicSpec {
 	return TopicSpec{Name: HubTopic(hub, TopicSnapshots), Partitions: partitions, Compacted: true, CompactionLag: snapshotLag, Internal: true}
 }
 
-// SinkFilesTopic returns the topic that stores the positions of file sinks. The first file sink
+// SinkFilesTopic returns the topic that stores the positions of sinks. The first sink or webhook
 // creates it.
 func SinkFilesTopic(hub string) TopicSpec {
 	return TopicSpec{Name: HubTopic(hub, TopicSinkFiles), Partitions: 1, Compacted: true, Internal: true}

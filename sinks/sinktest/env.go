@@ -37,16 +37,20 @@ func NewEnv(t testing.TB) Env {
 	t.Helper()
 	var e Env
 	e.Log, e.Server = logtest.Start(t, logtest.Options{})
-	var err error
-	e.Appender, err = e.Log.NewAppender(eventlog.AppenderOptions{})
-	must(t, err)
-	t.Cleanup(e.Appender.Close)
 	return e.ForHub(t, "hub")
 }
 
-// ForHub returns an Env with new topics in the same log, for a hub of another name.
+// ForHub returns an Env with new topics in the same log, for a hub of another name. It adds an
+// appender if e has none.
 func (e Env) ForHub(t testing.TB, hub string) Env {
 	t.Helper()
+	if e.Appender == nil {
+		var err error
+		e.Appender, err = e.Log.NewAppender(eventlog.AppenderOptions{})
+		must(t, err)
+		t.Cleanup(e.Appender.Close)
+	}
+
 	e.Hub, e.Topic = hub, hub+"_rows"
 	must(t, e.Log.EnsureTopics(t.Context(),
 		eventlog.TopicSpec{Name: e.Topic, Partitions: Partitions}, eventlog.TopicSpec{Name: e.DeadLetterTopic(), Partitions: 1}))
