@@ -96,7 +96,8 @@ func (m *BacklogMeter) Measure(ctx context.Context, topic string, positions map[
 		if s.Records == 0 {
 			continue
 		}
-		b.Records += s.Records + (r.Stable-s.next)*s.Records/(s.next-from)
+		gaps := m.Log.Gaps(topic, p)
+		b.Records += s.Records + gaps.Count(s.next, r.Stable)*s.Records/gaps.Count(from, s.next)
 		if b.Oldest.IsZero() || s.Oldest.Before(b.Oldest) {
 			b.Oldest = s.Oldest
 		}
@@ -118,7 +119,7 @@ func (m *BacklogMeter) sample(ctx context.Context, start sampleStart, end int64)
 	}
 	m.samples[start] = s
 	for s.next < end && !s.full() {
-		to := min(s.next+sampleRecords, end)
+		to := min(m.Log.Gaps(start.topic, start.partition).Forward(s.next, sampleRecords), end)
 		err := m.Log.ScanRange(ctx, start.topic, start.partition, s.next, to, func(r *Record) error {
 			if s.full() {
 				return errSampleFull

@@ -5,6 +5,8 @@ import (
 	"iter"
 	"slices"
 	"strconv"
+
+	"github.com/gemello/gemello/persistence/offsetgap"
 )
 
 // HeaderSequenceNumber is the header of a record in the events topic that holds the record's
@@ -23,7 +25,7 @@ const MaxGaps = 128
 //   - Before the offset From, every committed record is an event, and its number is its offset.
 //     Builds without sequence numbers wrote these records.
 //   - From that offset on, a record is an event only if it has [HeaderSequenceNumber]. The
-//     numbers start at First and rise by one.
+//     numbers start at First and rise by one, except at a restore; see [Numbering.After].
 //
 // A number is never greater than its event's offset. A nil *Numbering describes a partition that
 // has only the first part.
@@ -119,6 +121,19 @@ func (n *Numbering) WithGap(partition Range) *Numbering {
 		next.Gaps = slices.DeleteFunc(next.Gaps, func(g Gap) bool { return g == shortest })
 	}
 	next.Gaps = append(next.Gaps, Gap{From: partition.High, To: partition.High, Next: n.Next})
+	return &next
+}
+
+// After returns the numbering that continues after the gap of a restore. It leaves out as many numbers as the gap has
+// offsets, because the lost hub has given the next numbers to other events.
+func (n *Numbering) After(gap offsetgap.Gap) *Numbering {
+	if n == nil {
+		return &Numbering{From: gap.To, First: gap.To, Next: gap.To}
+	}
+
+	next := *n
+	next.Next, next.Unnumbered = n.Next+gap.To-gap.From, 0
+	next.Gaps = slices.Concat(n.Gaps[max(len(n.Gaps)+1-MaxGaps, 0):], []Gap{{From: gap.From, To: gap.To, Next: next.Next}})
 	return &next
 }
 

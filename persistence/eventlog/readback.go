@@ -91,7 +91,7 @@ func (l *Log) lastBefore(ctx context.Context, topic string, partition int32, key
 func readBack(ctx context.Context, l *Log, f *fetcher, start, end int64, key []byte) (last *Record, err error) {
 	stride := int64(lastByKeyStride)
 	for to := end; to > start && last == nil; {
-		from := max(start, to-stride)
+		from := max(start, l.Gaps(f.topic, f.partition).Back(to, stride))
 		err := f.readRange(ctx, from, to, func(rec *Record) error {
 			if bytes.Equal(rec.Key, key) {
 				last = rec

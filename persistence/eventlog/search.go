@@ -15,7 +15,7 @@ const firstStride = 16
 func (l *Log) FirstMatch(ctx context.Context, topic string, partition int32, from, to int64, match func(*Record) bool) (*Record, error) {
 	var found *Record
 	for stride := int64(firstStride); from < to && found == nil; stride *= 4 {
-		end := min(to, from+stride)
+		end := min(to, l.Gaps(topic, partition).Forward(from, stride))
 		start, err := l.scanRetained(ctx, topic, partition, from, end, func(r *Record) bool {
 			if match(r) {
 				found = r
@@ -34,7 +34,7 @@ func (l *Log) FirstMatch(ctx context.Context, topic string, partition int32, fro
 func (l *Log) LastMatch(ctx context.Context, topic string, partition int32, from, to int64, match func(*Record) bool) (*Record, error) {
 	var found *Record
 	for stride := int64(firstStride); from < to && found == nil; stride *= 4 {
-		begin := max(from, to-stride)
+		begin := max(from, l.Gaps(topic, partition).Back(to, stride))
 		start, err := l.scanRetained(ctx, topic, partition, begin, to, func(r *Record) bool {
 			if match(r) {
 				found = r

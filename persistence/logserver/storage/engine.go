@@ -75,7 +75,10 @@ func newEngine(o Options) (*engine, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("cannot check the lock file of the log in %s: %w", o.Dir, err), lock.Close())
 	}
-	return &engine{opts: o, lock: lock, home: home, failed: make(chan struct{}, 1)}, nil
+
+	e := &engine{opts: o, lock: lock, home: home, failed: make(chan struct{}, 1)}
+	_ = e.removeCheckpoint() // of a process that was killed; the next checkpoint tries again
+	return e, nil
 }
 
 // makeDir makes a directory with its parents so that a crash leaves all of their
@@ -258,7 +261,7 @@ func (e *engine) view(f func(*pebble.DB) error) error {
 func (e *engine) pebbleOptions(fs *guardedFS, readOnly bool) *pebble.Options {
 	cache := pebble.NewCache(e.opts.CacheBytes)
 	o := &pebble.Options{
-		FS:                          fs,
+		FS:                          &checkpointFS{FS: fs, plain: e.opts.FS, dir: e.checkpointDir()},
 		ReadOnly:                    readOnly,
 		Cache:                       cache,
 		FormatMajorVersion:          engineFormat,

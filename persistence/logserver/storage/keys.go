@@ -18,6 +18,7 @@ import (
 //	07 len:2 group len:2 topic index:4            a committed offset
 //	08 uid:4                                      how far compaction of a partition has come
 //	09 len:2 group len:2 member                   a group, and a member of it
+//	0a uid:4 from:8                               a gap that a restore has left
 //	10 uid:4 base:8                               a record batch, as on the wire
 //	11 uid:4 first:8                              a mark: a run of batches
 //	12 uid:4 last:8                               an aborted transaction, by the offset of its marker
@@ -34,6 +35,7 @@ const (
 	tagOffset    = 0x07
 	tagCompact   = 0x08
 	tagMember    = 0x09
+	tagGap       = 0x0a
 	tagBatch     = 0x10
 	tagMark      = 0x11
 	tagAborted   = 0x12

@@ -24,6 +24,7 @@ func load(db *pebble.DB, now int64) (*state, error) {
 	}{
 		{tagTopic, s.loadTopic},
 		{tagPartition, s.loadPartition},
+		{tagGap, s.loadGap},
 		{tagProducer, s.loadProducer},
 		{tagTxn, s.loadTxn},
 		{tagPending, s.loadPending},

@@ -169,12 +169,14 @@ func (c *partitionCheck) after(base int64) int64 {
 
 // gap checks that a batch at base follows what came before.
 func (c *partitionCheck) gap(base int64) {
+	lacksSince := func(offset int64) bool { return c.p.gapList().Count(offset, base) > 0 && !c.compacted }
+
 	switch {
-	case c.next < 0 && base > c.p.start && !c.compacted:
+	case c.next < 0 && lacksSince(c.p.start):
 		c.v.report.add(MissingBatches, c.p, c.p.start, base, "the partition starts at offset %d, but its first batch is at offset %d", c.p.start, base)
 	case c.next >= 0 && base < c.next:
 		c.v.report.add(WrongState, c.p, base, c.next, "two batches contain these offsets")
-	case c.next >= 0 && base > c.next && !c.compacted:
+	case c.next >= 0 && lacksSince(c.next):
 		c.v.report.add(MissingBatches, c.p, c.next, base, "nothing is stored for these offsets")
 	}
 }

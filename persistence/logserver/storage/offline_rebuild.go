@@ -132,12 +132,10 @@ func (x *rebuilding) blank(from, to int64) {
 			x.weigh(to, to+1, x.r.how.Now, len(raw))
 		}()
 	}
-	for from < to {
-		n := min(to-from, math.MaxInt32)
-		value := batch.Empty(from, int32(n-1), x.r.how.Now)
+	for from, to := range x.p.gapList().Pieces(from, to, math.MaxInt32) {
+		value := batch.Empty(from, int32(to-from-1), x.r.how.Now)
 		x.set(keyBatch(x.p.uid, from), value)
-		x.weigh(from, from+n, x.r.how.Now, len(value))
-		from += n
+		x.weigh(from, to, x.r.how.Now, len(value))
 	}
 }
 

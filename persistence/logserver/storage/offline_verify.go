@@ -62,6 +62,7 @@ func (v *verifier) states() error {
 	}{
 		{tagTopic, v.st.loadTopic},
 		{tagPartition, v.st.loadPartition},
+		{tagGap, v.st.loadGap},
 		{tagProducer, v.st.loadProducer},
 		{tagTxn, v.st.loadTxn},
 		{tagPending, v.st.loadPending},
@@ -196,7 +197,7 @@ func (v *verifier) checkOffset(group string, tp TopicPartition, o offsetValue) {
 
 // strangers looks for keys of partitions that do not exist, and of no known kind.
 func (v *verifier) strangers() error {
-	known := []byte{tagMeta, tagTopic, tagPartition, tagProducer, tagTxn, tagPending, tagOffset, tagCompact, tagMember, tagBatch, tagMark, tagAborted}
+	known := []byte{tagMeta, tagTopic, tagPartition, tagProducer, tagTxn, tagPending, tagOffset, tagCompact, tagMember, tagGap, tagBatch, tagMark, tagAborted}
 	it, err := v.db.NewIter(&pebble.IterOptions{})
 	if err != nil {
 		return err

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+
+	"github.com/gemello/gemello/persistence/offsetgap"
 )
 
 // partition is one partition. The sequencer owns all of it but what is marked.
@@ -20,10 +22,11 @@ type partition struct {
 	unstable []int64
 	dirty    bool // listed in the build
 
-	published atomic.Pointer[positions]   // read by anyone
-	conf      atomic.Pointer[config]      // read by anyone
-	oldest    atomic.Pointer[datedOffset] // retention's note of the first batch
-	tail      []cachedBatch               // guarded by tailCache.mu
+	published atomic.Pointer[positions]      // read by anyone
+	conf      atomic.Pointer[config]         // read by anyone
+	gaps      atomic.Pointer[offsetgap.List] // read by anyone; nil: none
+	oldest    atomic.Pointer[datedOffset]    // retention's note of the first batch
+	tail      []cachedBatch                  // guarded by tailCache.mu
 
 	watchMu sync.Mutex    // guards watch
 	watch   chan struct{} // nil: nobody waits

@@ -214,6 +214,7 @@ func (l *Log) retain(now int64) error {
 		return shrink(db, bounded, l.opts.RetentionBytes)
 	})
 	for _, r := range all {
+		r.start = r.p.keepGapMarker(r.start)
 		if err != nil || r.start <= r.state.start {
 			continue
 		}

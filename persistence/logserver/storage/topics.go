@@ -125,7 +125,7 @@ func (l *Log) DeleteTopic(ctx context.Context, name string) error {
 		for _, p := range t.partitions {
 			p.gone = true
 			delete(st.byUID, p.uid)
-			for _, tag := range []byte{tagBatch, tagMark, tagAborted, tagProducer} {
+			for _, tag := range []byte{tagBatch, tagMark, tagAborted, tagProducer, tagGap} {
 				b.deleteRange(keyUID(tag, p.uid), keyUID(tag, p.uid+1))
 			}
 			b.delete(keyPartition(p.uid))

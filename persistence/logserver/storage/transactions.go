@@ -380,6 +380,14 @@ func (t *txn) settle() {
 	t.txnValue.groups = slices.Sorted(maps.Keys(t.groups))
 }
 
+// abortAndFence aborts a transaction without its owner. With its last epoch the owner may begin anew, if nobody
+// has before it (KIP-588).
+func (b *build) abortAndFence(t *txn) {
+	b.endTxn(t, false, t.epoch+1)
+	t.lastEpoch = t.epoch
+	t.epoch++
+}
+
 // expireTxns aborts transactions that are older than their time-out, with an
 // epoch that fences the owner, and forgets transactional ids that nobody used
 // for long.
@@ -400,11 +408,7 @@ func (l *Log) expireTxns(ctx context.Context) error {
 			case t.late(now):
 				l.opts.Logger.Warn("aborting a transaction that timed out; the Kafka producer's uncommitted records are discarded",
 					"transactional_id", id, "producer", t.producer, "epoch", t.epoch, "timeout", time.Duration(t.timeout)*time.Millisecond)
-				b.endTxn(t, false, t.epoch+1)
-				// With its last epoch the owner may begin anew, if nobody has
-				// before it (KIP-588).
-				t.lastEpoch = t.epoch
-				t.epoch++
+				b.abortAndFence(t)
 			case l.unused(t, now):
 				delete(b.st.txns, id)
 				b.delete(keyTxn(id))
