@@ -186,7 +186,7 @@ func (n *Node) start(ctx, feeds context.Context, adopt bool) error {
 	n.twins = twinfeed.NewKeeper(n.group, eventlog.TwinHistoryTopic(n.options.Hub, n.options.Partitions, n.options.Topics), n.options.Registerer)
 	o := registry.Options{
 		Twins: n.twins, Group: n.group, Feed: feeding[0], Appender: n.appender, Hub: n.options.Hub, Node: n.options.Node,
-		Commands: n.options.Commands, Codec: n.codec, Requests: requests(), Sealer: n.options.Sealer, Registerer: n.options.Registerer,
+		HeldBelow: n.settings.HeldOffset(), Commands: n.options.Commands, Codec: n.codec, Requests: requests(), Sealer: n.options.Sealer, Registerer: n.options.Registerer,
 	}
 	if n.owners != nil {
 		o.Forward = n.forwardReplies

@@ -3,6 +3,7 @@ package features
 import (
 	"github.com/gemello/gemello/features/alarms"
 	"github.com/gemello/gemello/features/alarms/engine"
+	"github.com/gemello/gemello/features/backups"
 	"github.com/gemello/gemello/features/certificates"
 	"github.com/gemello/gemello/features/dashboards"
 	"github.com/gemello/gemello/features/delivery"
@@ -24,6 +25,7 @@ import (
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/ingest/hawkbit"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
+	"github.com/gemello/gemello/internal/commitgate"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
 )
@@ -56,7 +58,9 @@ func All(o Options) []hub.Feature {
 		types   devicetypes.Exports
 		rules   alarms.Exports
 		repairs repair.Exports
+		past    history.Exports
 	)
+	commits := commitgate.New()
 
 	return []hub.Feature{
 		certificates.Feature(), // before provisioning, which needs Parts.Issuer
@@ -65,8 +69,8 @@ func All(o Options) []hub.Feature {
 		gateways.Feature(o.Gateway, o.Batches),
 		pubsub.Feature(&broker, o.MQTT), // before delivery, whose MQTT sinks need the broker
 		schemaregistry.Feature(),
-		delivery.Feature(&outputs, delivery.Needs{MQTT: broker.Publisher, Announcer: rules.Announcer, Fields: types.Fields, Units: types.Units}, o.Sink),
-		history.Feature(history.Needs{Types: types.Stored, Fields: types.Fields, Doubts: repairs.Doubts}, o.History),
+		delivery.Feature(&outputs, delivery.Needs{MQTT: broker.Publisher, Announcer: rules.Announcer, Fields: types.Fields, Units: types.Units, Commits: commits}, o.Sink),
+		history.Feature(&past, history.Needs{Types: types.Stored, Fields: types.Fields, Doubts: repairs.Doubts, Commits: commits}, o.History),
 		dashboards.Feature(),
 		sso.Feature(),
 		sensors.Feature(),
@@ -74,5 +78,6 @@ func All(o Options) []hub.Feature {
 		alarms.Feature(&rules, alarms.Needs{SinkProblems: outputs.SinkProblems, RuleWarnings: types.RuleWarnings, Units: types.Units}, o.Alarms),
 		postgres.Feature(),
 		repair.Feature(&repairs, repair.Needs{Types: types.Stored}, o.Repairs),
+		backups.Feature(backups.Needs{Commits: commits, History: &past}),
 	}
 }

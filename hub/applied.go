@@ -29,7 +29,7 @@ import (
 )
 
 // appliedFile says which sections of its configuration a node has applied last.
-const appliedFile = "applied.json"
+const appliedFile = datadir.AppliedFile
 
 // sections applies what the configuration of a node says of its hub.
 //

@@ -40,6 +40,7 @@ type Env struct {
 	Features   []Feature
 	Extension  Extension
 	Adopt      bool
+	Rehearsal  bool          // the node runs a copy of a hub for a test, and must send nothing to others
 	Version    string        // of the binary
 	SyncDelay  time.Duration // of the node's own log, to measure as on a slower disk
 

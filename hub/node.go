@@ -96,6 +96,9 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 		Sealer: sealer, Logger: env.Logger, Registerer: registry, Trouble: disk.Trouble,
 		Pools: env.Pools, FlushRecords: env.FlushRecords, NewTerm: env.NewTerm, NoLatestValues: env.IsGateway(), Broker: cfg.MQTT.Broker,
 	})
+	if env.Rehearsal {
+		cores.Webhooks.Sender = nil
+	}
 	if cfg.Cluster.Listen == "" && !env.IsGateway() {
 		cores.NewHubSettings = []settings.Entry{settings.DefaultHistoryEntry()}
 	}

@@ -25,7 +25,7 @@ import (
 )
 
 // retentionFile holds the log.retention that a node has applied last, in milliseconds.
-const retentionFile = "retention"
+const retentionFile = datadir.RetentionFile
 
 // NoteRetention records in a data directory which log.retention was applied to the hub's topics.
 // A node that starts there with another value applies that value, even if it is shorter.

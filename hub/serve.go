@@ -90,8 +90,15 @@ func serveOnce(ctx context.Context, o Options) (err error) {
 	if err := data.ClaimRole(o.Extension.Open != nil); err != nil {
 		return err
 	}
+
+	_, err = os.Stat(data.Join(datadir.RehearsalFile))
+	isRehearsal := err == nil
+	if isRehearsal {
+		cfg = cfg.ForRehearsal(data.Join(datadir.HistoryDir))
+	}
+
 	env := &Env{
-		Logger: logger, Data: data, Pools: &share.Registry{}, Clock: o.Clock, Drain: o.Drain, Adopt: o.Adopt, SyncDelay: o.SyncDelay, Version: o.Version,
+		Logger: logger, Data: data, Rehearsal: isRehearsal, Pools: &share.Registry{}, Clock: o.Clock, Drain: o.Drain, Adopt: o.Adopt, SyncDelay: o.SyncDelay, Version: o.Version,
 		Features: o.Features, Extension: o.Extension, Network: o.Network, NoMemoryWatch: o.NoMemoryWatch,
 		Devices: o.Devices, NewTerm: o.NewTerm, Peers: o.Peers, FlushRecords: o.FlushRecords, FreeFile: o.FreeFile, Cuts: o.Cuts,
 	}

@@ -188,8 +188,8 @@ func (a statusAdapter) topics(ctx context.Context, report *clusterwatch.Report) 
 			return nil, err
 		}
 		ts := api.TopicStatus{Topic: name, Partitions: int32(len(offsets))}
-		for _, o := range offsets {
-			ts.Records += o.High - o.Start
+		for p, o := range offsets {
+			ts.Records += a.n.log.Gaps(name, p).Count(o.Start, o.High)
 		}
 		list = append(list, ts)
 	}

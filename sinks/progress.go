@@ -161,7 +161,8 @@ func (p *partition) lose(from, to int64) {
 func (p *partition) loseLocked(from, to int64) {
 	// A Resumer need not store a position that has only passed transaction markers.
 	from = max(from, p.reached)
-	n := to - from - max(0, min(to, p.lostTo)-max(from, p.lostFrom))
+	gaps := p.w.o.Log.Gaps(p.topic.Name, p.number)
+	n := gaps.Count(from, to) - gaps.Count(max(from, p.lostFrom), min(to, p.lostTo))
 	if n <= 0 {
 		return
 	}

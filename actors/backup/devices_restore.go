@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strconv"
+	"time"
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/devices"
@@ -11,6 +12,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/campaign"
 	"github.com/gemello/gemello/persistence/backupfile"
+	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/windows"
 )
@@ -60,7 +62,7 @@ func (r *restorer) restoreDeviceState(ctx context.Context, e *backupfile.Entry) 
 		if isEntity {
 			ref := device.ParseKey(s.Key)
 			r.out.add(r.topics.Twins, s.Partition, ref.String(), twin)
-			r.beginHistory(ctx, ref, s.Value)
+			r.out.append(ctx, restoredRecord(r.topics.DeviceLog, ref, s.Value, r.header.Created))
 		}
 		if err := r.writeState(ctx, s); err != nil {
 			return err
@@ -81,33 +83,35 @@ func (r *restorer) writeState(ctx context.Context, s devices.StateRecord) error 
 	return r.out.write(ctx, r.topics.State, s.Partition, s.Key, s.Value)
 }
 
-// beginHistory appends the first record of a device or module to the restored device log.
-func (r *restorer) beginHistory(ctx context.Context, ref device.Ref, state []byte) {
-	taken := partition.Header{Key: device.HeaderTaken, Value: strconv.AppendInt(nil, r.header.Created.UnixMilli(), 10)}
+// restoredRecord returns the record of the device log from which the history of a device or module goes on.
+func restoredRecord(deviceLog string, ref device.Ref, state []byte, backedUp time.Time) *eventlog.Record {
+	taken := partition.Header{Key: device.HeaderTaken, Value: strconv.AppendInt(nil, backedUp.UnixMilli(), 10)}
 	headers := append(devices.ControlHeaders(ref, device.Audit{Actor: "restore"}), taken)
-	r.out.append(ctx, registry.ControlRecord(r.topics.DeviceLog, device.KindRestored, ref.Device, state, headers))
+	return registry.ControlRecord(deviceLog, device.KindRestored, ref.Device, state, headers)
+}
+
+// withdrawalRecord returns a record of the device log that withdraws the offers of a held campaign in a partition.
+func withdrawalRecord(deviceLog, campaignID string, order []byte, p, partitions int32) *eventlog.Record {
+	headers := []partition.Header{
+		{Key: campaign.HeaderCampaign, Value: []byte(campaignID)},
+		{Key: device.HeaderAction, Value: []byte(campaign.PartSync)},
+	}
+	return registry.ControlRecord(deviceLog, campaign.KindPart, registry.KeyIn(campaign.Key(campaignID), p, partitions), order, headers)
 }
 
 // noteWithdrawals ends a partition of the backup. It keeps the records that withdraw the partition's
 // offers of held campaigns, because these records must follow the checkpoint's offset.
 func (r *restorer) noteWithdrawals() error {
 	return r.work.EndPartition(func(id string, body []byte) {
-		if r.Plan.repartition != nil {
-			return // all campaigns have ended
+		if r.Plan.repartition == nil { // otherwise, all campaigns have ended
+			r.withdrawals = append(r.withdrawals, withdrawalRecord(r.topics.DeviceLog, id, body, r.partition, r.Plan.Partitions))
 		}
-
-		key := registry.KeyIn(campaign.Key(id), r.partition, r.Plan.Partitions)
-		headers := []partition.Header{
-			{Key: campaign.HeaderCampaign, Value: []byte(id)},
-			{Key: device.HeaderAction, Value: []byte(campaign.PartSync)},
-		}
-		r.withdrawals = append(r.withdrawals, registry.ControlRecord(r.topics.DeviceLog, campaign.KindPart, key, body, headers))
 	})
 }
 
 // writeCheckpoints writes the checkpoints from which the devices cores go on.
 func (r *restorer) writeCheckpoints(ctx context.Context) error {
-	// The cores start after the records of beginHistory, whose contents are in the state topic.
+	// The cores start after the records of restoredRecord, whose contents are in the state topic.
 	if err := r.out.flush(ctx); err != nil {
 		return err
 	}

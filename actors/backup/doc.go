@@ -1,7 +1,10 @@
-// Package backup takes a backup of a running hub, and restores a backup into an empty log. Package
+// Package backup takes a backup file of a running hub, and restores such a file into an empty log. Package
 // persistence/backupfile reads and writes the file, which docs/internals/formats/backup.md describes.
 //
-// # What a backup has
+// An exact backup is a copy of the whole log instead, which package features/backups makes. [Resume] (exact.go)
+// prepares that copy for a node.
+//
+// # What a backup file has
 //
 // Each part has its own files. A name that ends in _take reads the part from the hub, and a name that ends
 // in _restore writes it back.

@@ -69,7 +69,7 @@ func (p *RestorePlan) CheckSources(ctx context.Context, log *eventlog.Log) error
 }
 
 // restorePipelines adds the courses and stamps of the restored pipelines to the settings.
-func (r *restorer) restorePipelines(ctx context.Context) error {
+func (r *restorer) restorePipelines(ctx context.Context) (err error) {
 	plan := r.Plan
 	markReaders(plan.positioned, plan.positions, r.Now)
 
@@ -82,5 +82,15 @@ func (r *restorer) restorePipelines(ctx context.Context) error {
 		r.settings = append(r.settings, entries...)
 	}
 
-	return r.restoreStamps(ctx)
+	if r.repeats, err = r.findRepeats(ctx); err != nil {
+		return err
+	}
+	hasRows := func(topic string) bool {
+		retained, err := r.Log.Offsets(ctx, topic)
+		return err == nil && hasRecords(retained)
+	}
+	if err := r.noteDoubts(hasRows); err != nil {
+		return err
+	}
+	return r.restoreStamps(hasRows)
 }

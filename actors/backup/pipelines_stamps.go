@@ -1,7 +1,6 @@
 package backup
 
 import (
-	"context"
 	"encoding/json"
 	"maps"
 	"slices"
@@ -18,12 +17,8 @@ import (
 )
 
 // restoreStamps gives the restored pipelines new stamps, because a sink's database may have kept their rows.
-func (r *restorer) restoreStamps(ctx context.Context) error {
+func (r *restorer) restoreStamps(hasRows func(topic string) bool) error {
 	values := r.settingValues()
-	hasRows := func(topic string) bool {
-		retained, err := r.Log.Offsets(ctx, topic)
-		return err == nil && hasRecords(retained)
-	}
 	if err := r.noteDeletedPipelines(values, hasRows); err != nil {
 		return err
 	}
@@ -34,7 +29,7 @@ func (r *restorer) restoreStamps(ctx context.Context) error {
 			continue // the node reports the damaged definition
 		}
 
-		entries, err := restoredStamps(&d, values[settings.PipelineStamps+name], r.Plan.positions[name], hasRows, r.Now)
+		entries, err := restoredStamps(&d, values[settings.PipelineStamps+name], r.Plan.positions[name], hasRows, r.repeats, r.Now)
 		if err != nil {
 			return err
 		}
@@ -75,8 +70,9 @@ func (r *restorer) noteDeletedPipelines(values map[string][]byte, hasRows func(t
 }
 
 // restoredStamps returns the stamps of a restored pipeline, given their value in the backup. That value and
-// the pipeline's restored position may be nil. hasRows reports whether a result topic has outlasted the hub.
-func restoredStamps(d *pipelines.Definition, value []byte, at *position, hasRows func(topic string) bool, now time.Time) ([]settings.Entry, error) {
+// the pipeline's restored position may be nil. hasRows reports whether a result topic has outlasted the hub, and
+// repeats has the topics that get rows twice.
+func restoredStamps(d *pipelines.Definition, value []byte, at *position, hasRows func(topic string) bool, repeats map[string]bool, now time.Time) ([]settings.Entry, error) {
 	queries, _ := pipelines.Compile(d, true) // a pipeline that does not compile writes nothing
 	if !reach.HasLabels(queries) {
 		return nil, nil
@@ -91,11 +87,13 @@ func restoredStamps(d *pipelines.Definition, value []byte, at *position, hasRows
 		copy(run.Queries, stamps.Runs[n-1].Queries)
 	}
 	lost := map[string]windows.Span{} // the ends of the windows that each topic lacks
+	doubled := map[string]windows.Span{}
 	for i, q := range queries {
 		// No restore keeps the device log, and the earlier hub may have gone on writing until now.
 		readsDevices := slices.ContainsFunc(sql.Leaves(q.Parts()), func(leaf *sql.Query) bool { return leaf.FromDevices })
 		hasPartialRows := at != nil && at.Course.Current.Partial[i] != windows.Span{}
-		if readsDevices || hasPartialRows {
+		countsTwice := at.rereads(i, func(topic string) bool { return repeats[topic] })
+		if readsDevices || hasPartialRows || countsTwice { // the label keeps such a row from replacing a right one
 			run.Queries[i] = rowid.Stamp{Missed: new(windows.TickOf(now))}
 		}
 		run.Queries[i].Version = stamps.Newest
@@ -103,17 +101,26 @@ func restoredStamps(d *pipelines.Definition, value []byte, at *position, hasRows
 		if q.FollowsWindow() {
 			lost[q.Into] = lost[q.Into].Join(lostEnds(q, at.writtenUpTo(i), readsDevices || hasPartialRows, hasRows(q.Into), now))
 		}
-	}
-
-	for _, topic := range slices.Sorted(maps.Keys(lost)) {
-		if !lost[topic].IsEmpty() {
-			stamps.AddNote(settings.Note{Topic: topic, Ends: lost[topic], Cause: reasons.Restored})
+		if q.FollowsWindow() && countsTwice {
+			doubled[q.Into] = doubled[q.Into].Join(lostEnds(q, at.writtenUpTo(i), true, true, now))
 		}
 	}
+
+	addNotes(&stamps, lost, reasons.Restored)
+	addNotes(&stamps, doubled, reasons.CountedTwice)
 	stamps.Add(run, 0)
 
 	e, err := stamps.Entry(d.Name)
 	return []settings.Entry{e}, err
+}
+
+// addNotes adds a note for the windows of each topic.
+func addNotes(stamps *settings.Stamps, ends map[string]windows.Span, cause reasons.Code) {
+	for _, topic := range slices.Sorted(maps.Keys(ends)) {
+		if !ends[topic].IsEmpty() {
+			stamps.AddNote(settings.Note{Topic: topic, Ends: ends[topic], Cause: cause})
+		}
+	}
 }
 
 // lostEnds returns the ends of the windows that a restored query's topic lacks, or has only in part. The query had

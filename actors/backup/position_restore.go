@@ -154,8 +154,9 @@ func (at *position) noteMissingInput() {
 // restoredCourse returns the course of the restored pipeline, with a gap for each loss.
 func (at *position) restoredCourse(now time.Time) *settings.Course {
 	course := &at.Course
-	if len(course.Current.Starts) == 0 { // the pipeline starts anew, and keeps only its marks
-		course = &settings.Course{Current: settings.Run{Partial: course.Current.Partial}}
+	if len(course.Current.Starts) == 0 { // the pipeline starts anew, and keeps only its marks and doubts
+		doubts := slices.DeleteFunc(course.Gaps, func(g settings.Gap) bool { return !g.IsDoubt() })
+		course = &settings.Course{Current: settings.Run{Partial: course.Current.Partial}, Gaps: doubts}
 	}
 
 	now = now.UTC()

@@ -82,6 +82,7 @@ type restorer struct {
 	work        devices.RestoredWork
 	withdrawals []*eventlog.Record // see noteWithdrawals
 
+	repeats  map[string]bool  // see findRepeats
 	settings []settings.Entry // for the last commit
 }
 

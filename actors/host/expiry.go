@@ -119,7 +119,8 @@ func (w *expiryWatch) addAges(ctx context.Context, h *Host, e *expiry) {
 	e.maxAge, e.aging, e.journalStart = input.maxAge, input.aging[h.Partition], journal.offsets[h.Book()].Start
 	// A limit in bytes shows only in the records that it deletes. A bounded input asks first.
 	if before, known := input.before[h.Partition]; known && before.Start < e.start && !h.BoundedInput {
-		e.aging = max(e.aging, e.start+(input.offsets[h.Partition].High-e.start)/4)
+		gaps := w.Log.Gaps(h.Source, h.Partition)
+		e.aging = max(e.aging, gaps.Forward(e.start, gaps.Count(e.start, input.offsets[h.Partition].High)/4))
 	}
 }
 

@@ -78,6 +78,7 @@ func (g *Group) NewFeed(kind string) (*Feed, error) {
 // dropped by the host, which knows its position.
 func (f *Feed) open(topic string, topicID [16]byte, partition int32, offset, stable int64, asked Reading) *queue {
 	q := newQueue(f.group.inputShare())
+	q.gaps = f.group.Log.Gaps(topic, partition)
 	q.known(stable, asked)
 	f.mu.Lock()
 	defer f.mu.Unlock()

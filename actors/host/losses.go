@@ -36,7 +36,8 @@ func (t *term) readRetained(ctx context.Context, there eventlog.Range) (Retained
 func (t *term) describeInput(ctx context.Context, r *Restoring, there eventlog.Range, journalStart int64) (err error) {
 	c, saved := r.Checkpoint, &r.Applied
 	lacksEntries := saved.JournalSeq < c.JournalSeq && saved.JournalOffset < journalStart
-	r.OldStore = lacksEntries || saved.Offset < min(there.Start, c.Offset) || saved.Offset+t.group.FlushRecords < c.ReplayFrom()
+	isFarBehind := t.group.Log.Gaps(t.Source, t.Partition).Count(saved.Offset, c.ReplayFrom()) > t.group.FlushRecords
+	r.OldStore = lacksEntries || saved.Offset < min(there.Start, c.Offset) || isFarBehind
 	r.Input = t.retained(there.Start, nil)
 	if c.RewindOffset < there.Start {
 		r.Input, err = t.readRetained(ctx, there)
@@ -86,7 +87,7 @@ func (t *term) skipDeviceRecords(from, to int64) {
 	// The report comes before the commit, or a crash in between would hide the loss. If that commit
 	// fails, the next term finds the same gap.
 	status := t.Status()
-	unreported := to - max(from, status.Skipped.To)
+	unreported := t.group.Log.Gaps(t.Source, t.Partition).Count(max(from, status.Skipped.To), to)
 	if unreported <= 0 {
 		return
 	}

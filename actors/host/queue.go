@@ -5,6 +5,7 @@ import (
 
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/offsetgap"
 )
 
 // Limits of a queue in bytes of keys and values.
@@ -21,6 +22,7 @@ type queue struct {
 	ready    chan struct{} // holds one token while batches wait
 	answered chan struct{} // holds one token after Feed.Watch has asked the log
 	high     int
+	gaps     offsetgap.List // of the partition
 
 	mu      sync.Mutex // guards the following; nothing is called while it is held
 	batches []eventlog.Batch
@@ -108,5 +110,5 @@ func (q *queue) known(stable int64, asked Reading) {
 func (q *queue) lag(next int64) int64 {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return max(0, q.stable-next)
+	return q.gaps.Count(next, q.stable)
 }

@@ -35,7 +35,7 @@ func (l *Live) resumable(ctx context.Context, after []device.LogPosition) (reaso
 			return "the resume position is beyond the end of the log", nil
 		}
 		named[at.Partition] = true
-		records += r.High - at.Next
+		records += l.log.Gaps(l.deviceLog, at.Partition).Count(at.Next, r.High)
 	}
 	if len(named) < len(ranges) {
 		return "the resume position does not include every partition", nil

@@ -151,7 +151,7 @@ func (reg *Registry) restoreDevices(ctx context.Context, p int32, r host.Restori
 		from = r.Applied.Offset
 	}
 	d, err := devices.New(devices.DevicesOptions{
-		Partition: p, State: r.Store, TwinBytes: reg.group.Memory.TwinBytes / int64(reg.group.Partitions),
+		HeldBelow: reg.options.HeldBelow, Partition: p, State: r.Store, TwinBytes: reg.group.Memory.TwinBytes / int64(reg.group.Partitions),
 		StateTopic: reg.topics.State, TwinsTopic: reg.topics.Twins, History: reg.topics.TwinHistory,
 		DeadLetter: reg.topics.DeadLetter, Source: reg.topics.DeviceLog, Routing: reg.router.Topics(),
 	}, from)

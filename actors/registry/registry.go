@@ -26,14 +26,15 @@ const RequestTimeout = 30 * time.Second
 
 // Options configure a Registry. All but Registerer are required.
 type Options struct {
-	Group    *host.Group
-	Feed     *host.Feed // of the device log
-	Appender *eventlog.Appender
-	Hub      string
-	Node     string
-	Commands device.CommandRules
-	Codec    *wire.Codec
-	Requests []RequestType // that other processes may send
+	Group     *host.Group
+	Feed      *host.Feed // of the device log
+	Appender  *eventlog.Appender
+	Hub       string
+	Node      string
+	Commands  device.CommandRules
+	HeldBelow int64 // see devices.DevicesOptions
+	Codec     *wire.Codec
+	Requests  []RequestType // that other processes may send
 	// Forward sends replies of a partition to the process that waits for them, and Alive
 	// tells whether a process is there; nil: there is this one alone.
 	Forward    func(process string, p int32, m any)

@@ -79,7 +79,15 @@ func (c *Course) InheritedWatermarks(topic, topicID string, partition int32) map
 type Gap struct {
 	Text  string    `json:"text"`
 	Until time.Time `json:"until"` // when the status stops showing it
+
+	// Topics is empty unless a restore has put the rows in doubt that the pipeline writes to these topics during
+	// Written. Queries then show the gap too, and the owner can end it with an accept.
+	Topics  []string     `json:"topics,omitempty"`
+	Written windows.Span `json:"written,omitzero"`
 }
+
+// IsDoubt reports whether the gap is a doubt about rows.
+func (g Gap) IsDoubt() bool { return len(g.Topics) > 0 }
 
 // ReferenceTime says that the rows with times before Passed were joined with earlier versions of
 // reference data than the version ID.

@@ -44,11 +44,13 @@ type Hole struct {
 }
 
 // AddNote adds a note with the newest stamp. It replaces an earlier note of the same kind, which either has been
-// taken, or is about fewer windows.
+// taken, or is about fewer windows. Only the notes of restores can be about separate windows.
 func (s *Stamps) AddNote(n Note) {
 	n.Stamp = s.Newest
 	s.Notes = slices.DeleteFunc(s.Notes, func(old Note) bool {
-		return old.Topic == n.Topic && old.Cause == n.Cause && old.Pending == n.Pending
+		isSameKind := old.Topic == n.Topic && old.Cause == n.Cause && old.Pending == n.Pending
+		isOfOtherRestore := n.Cause == reasons.Restored && old.Ends.After < n.Ends.After
+		return isSameKind && !isOfOtherRestore
 	})
 
 	s.Notes = append(s.Notes, n)

@@ -22,6 +22,9 @@ const (
 	FirstEventOffset = "first-event-offset"
 )
 
+// HeldBelow is the offset of the device log at which the hub continued after its last exact restore with --hold.
+const HeldBelow = "held-below"
+
 // RestoredPartitions is the hub's number of partitions in this log. Earlier releases stored it only in
 // a restore, and the key keeps its name so that they leave it out of their backups.
 const RestoredPartitions = "restored-partitions"
@@ -55,11 +58,19 @@ var ErrRestoring = errors.New("the log contains a partially restored backup")
 // OfTheLog reports whether a setting is true of one log alone, and so is neither backed up
 // nor restored.
 func OfTheLog(key string) bool {
-	return isPassing(key) || isPipelineStart(key) || isPipelineCourse(key) || strings.HasPrefix(key, levelReady) || strings.HasPrefix(key, sourceShift) || strings.HasPrefix(key, configuredPrefix) ||
-		key == Restoring || key == RestoredPartitions || key == FirstOffset || key == FirstEventOffset || key == Retention || key == TwinRetention || key == Setback || key == TopicLock || IsTopicClaim(key) || slices.Contains(gateKeys(), key)
+	switch key {
+	case Restoring, RestoredPartitions, FirstOffset, FirstEventOffset, HeldBelow, Retention, TwinRetention, Setback, TopicLock:
+		return true
+	}
+
+	hasPrefix := func(prefix string) bool { return strings.HasPrefix(key, prefix) }
+	isPosition := isPipelineStart(key) || isPipelineCourse(key) || hasPrefix(sourceShift)
+	isUpgrade := hasPrefix(levelReady) || slices.Contains(gateKeys(), key)
+	isOfNodes := isPassing(key) || hasPrefix(configuredPrefix)
+	return isPosition || isUpgrade || isOfNodes || IsTopicClaim(key)
 }
 
-// Offset returns the value of FirstOffset or FirstEventOffset, and 0 if it is not set.
+// Offset returns the value of FirstOffset, FirstEventOffset or HeldBelow, and 0 if it is not set.
 func (s *Settings) Offset(key string) (first int64, err error) {
 	v := s.Get(key)
 	if v == nil {
@@ -69,6 +80,12 @@ func (s *Settings) Offset(key string) (first int64, err error) {
 		return 0, fmt.Errorf("the stored setting %s has the value %.40q, which is not an offset; the setting is damaged or from a newer version of gemello", key, v)
 	}
 	return first, nil
+}
+
+// HeldOffset returns the value of HeldBelow, or 0.
+func (s *Settings) HeldOffset() int64 {
+	offset, _ := s.Offset(HeldBelow) // only a restore writes the setting
+	return offset
 }
 
 // RestoredEntries are what a restore writes with its last settings.

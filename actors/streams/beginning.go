@@ -81,7 +81,8 @@ func (rn *Runner) FindBeginning(ctx context.Context, d *pipelines.Definition, co
 // lastMissed returns the timestamp of the record before an offset, or MinTick if the log has none.
 func (rn *Runner) lastMissed(ctx context.Context, core *CommittedCore, offset int64) (windows.Tick, error) {
 	const span = 64 // offsets, of which some hold the ends of transactions
-	r, err := rn.Log.LastMatch(ctx, core.Topic, core.Partition, max(0, offset-span), offset, func(*eventlog.Record) bool { return true })
+	from := max(0, rn.Log.Gaps(core.Topic, core.Partition).Back(offset, span))
+	r, err := rn.Log.LastMatch(ctx, core.Topic, core.Partition, from, offset, func(*eventlog.Record) bool { return true })
 	if err != nil || r == nil {
 		return windows.MinTick, err
 	}

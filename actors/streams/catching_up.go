@@ -2,6 +2,7 @@ package streams
 
 import (
 	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/persistence/offsetgap"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -40,19 +41,19 @@ func HandoverOf(course *settings.Course) *Handover {
 
 // noteProgress moves a partition of a status back to the pipeline's own position, and adds the
 // partition to the progress. It reports whether the pipeline is behind there.
-func (s *Status) noteProgress(p *Partition, r *report, run *settings.Run) bool {
+func (s *Status) noteProgress(p *Partition, r *report, run *settings.Run, gaps offsetgap.List) bool {
 	began, behind := p.Position, false
 	start, started := run.Start(p.Source, p.Partition)
 	if started = started && !run.Begun && start.Offset >= 0; started {
 		began, behind = start.Offset, p.Position < start.End && p.Lag > 0
 	}
 	if lane, ok := r.Behind[s.Definition.Name]; ok {
-		p.Position, p.Lag, behind = lane.Position, p.Lag+max(0, p.Position-lane.Position), true
+		p.Position, p.Lag, behind = lane.Position, p.Lag+gaps.Count(lane.Position, p.Position), true
 		if !started {
 			began = lane.Began
 		}
 	}
-	if s.CatchUp.Done += max(0, p.Position-began); behind {
+	if s.CatchUp.Done += gaps.Count(began, p.Position); behind {
 		s.CatchUp.Left += p.Lag
 	}
 	return behind

@@ -358,6 +358,7 @@ func (rn *Runner) restorePipelines(ctx context.Context, s *source, p, partitions
 			return c.guide(run, first, into)
 		},
 		Stamp:     func(run pipelines.Run, query int) rowid.Stamp { return rn.Settings.Stamp(run.Name, run.Number, query) },
+		Lost:      rn.lostArrivals,
 		Snapshots: rn.snapshotOptions(r),
 		Schemas:   func(r pipelines.SchemaRequest) (*payload.Schema, error) { return c.findSchema(r) },
 		Pause:     func(mayCommit bool) error { return c.pauseIn(r.Pause, mayCommit) },

@@ -74,7 +74,7 @@ func (l *lane) Await(ctx context.Context, offset int64) (<-chan struct{}, error)
 func (l *lane) Lose(input host.Retained) error {
 	core, from := l.Core(), l.Position()
 	err := l.Feed.Lose(pipelines.Retained(input))
-	l.core.skipped.lose(l.Name(), core.Position()-from)
+	l.core.skipped.lose(l.Name(), l.core.gaps().Count(from, core.Position()))
 	return err
 }
 

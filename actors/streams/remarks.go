@@ -113,7 +113,7 @@ func (rn *Runner) logWarnings(defs []pipelines.Definition, list []catalog.Prepar
 // gapWarnings returns the gaps of a course that the status still reports.
 func gapWarnings(course *settings.Course, now time.Time) (list []pipeline.Warning) {
 	for _, gap := range course.Gaps {
-		if now.Before(gap.Until) {
+		if now.Before(gap.Until) && !gap.IsDoubt() { // the repairs report the doubts
 			list = append(list, pipeline.Warning{Kind: pipeline.SourceWarning, Message: gap.Text})
 		}
 	}

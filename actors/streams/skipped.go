@@ -7,7 +7,10 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/internal/plural"
+	"github.com/gemello/gemello/persistence/offsetgap"
 	"github.com/gemello/gemello/persistence/recovery"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/windows"
 )
 
 // Skipped counts the records of one partition that a pipeline did not read: retention deleted them
@@ -83,6 +86,22 @@ func (t *skipTally) store(cp *recovery.Checkpoint) {
 		last = name
 	}
 }
+
+// lostArrivals implements [pipelines.Options.Lost].
+func (rn *Runner) lostArrivals(leaf *sql.Query) (lost []windows.Span) {
+	topic := leaf.Source
+	if leaf.FromDevices {
+		topic = rn.Group.Topics.DeviceLog
+	}
+
+	for _, g := range rn.Log.Gaps(topic, 0) {
+		lost = append(lost, windows.BetweenMillis(g.BackedUp, g.Restored))
+	}
+	return lost
+}
+
+// gaps returns the offsets of the core's input that hold no records to skip.
+func (c *pipelinesCore) gaps() offsetgap.List { return c.runner.Log.Gaps(c.source.topic, c.partition) }
 
 // countSkipped counts a record for each suspended pipeline that would have read it.
 func (c *pipelinesCore) countSkipped(r *partition.Record) {

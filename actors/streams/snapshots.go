@@ -41,7 +41,7 @@ func (c *pipelinesCore) SkipDeleted(input host.Retained) error {
 	behind := c.Behind()
 	for name, first := range c.Starts() {
 		if _, inLane := behind[name]; !inLane && first < input.Start {
-			c.skipped.lose(name, input.Start-max(first, c.Position()))
+			c.skipped.lose(name, c.gaps().Count(max(first, c.Position()), input.Start))
 		}
 	}
 	return c.Core.SkipDeleted(pipelines.Retained(input))

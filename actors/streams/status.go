@@ -126,7 +126,7 @@ func (rn *Runner) PipelineStatus(ctx context.Context, d pipelines.Definition, se
 		return s
 	}
 
-	sum := reportSum{status: &s, compiled: &t, course: &course}
+	sum := reportSum{log: rn.Log, status: &s, compiled: &t, course: &course}
 	for _, src := range sources.running {
 		sum.addSource(src, rn.catalog.IsShuffle(src.topic), seen.of(ctx, rn, src))
 	}

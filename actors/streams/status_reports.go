@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/internal/fanout"
+	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/remark"
 )
@@ -39,6 +40,7 @@ type reportSum struct {
 	status   *Status
 	compiled *catalog.Compiled
 	course   *settings.Course
+	log      *eventlog.Log
 
 	cores, running int
 	behind         bool
@@ -96,7 +98,7 @@ func (sum *reportSum) addPartition(p Partition, r *report) {
 	sum.suspended = cmp.Or(sum.suspended, r.Behind[name].Suspended)
 	sum.awaitedSchema = cmp.Or(sum.awaitedSchema, r.Awaits)
 
-	if behind := s.noteProgress(&p, r, &sum.course.Current); behind {
+	if behind := s.noteProgress(&p, r, &sum.course.Current, sum.log.Gaps(p.Source, p.Partition)); behind {
 		sum.behind = true
 	}
 	s.Partitions = append(s.Partitions, p)

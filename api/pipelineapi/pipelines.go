@@ -71,6 +71,8 @@ type Pipeline struct {
 	Repairs *RepairStatus `json:"repairs,omitempty"`
 	// Doubts has the doubtful windows of its result tables, apart from those that the owner has accepted.
 	Doubts []DoubtfulWindows `json:"doubts,omitempty"`
+	// AwaitsAccept says that a restore has put rows without windows in doubt, or the state of actors. Remarks has the text.
+	AwaitsAccept bool `json:"awaitsAccept,omitempty"`
 	// Changes, Starts and WarningDetails are only in the answer of Apply. Remarks has the warnings as text.
 	Changes        []string           `json:"changes,omitempty"`
 	Starts         []PipelineStart    `json:"starts,omitempty"`

@@ -55,6 +55,8 @@ type Repair struct {
 	Chain []string `json:"chain,omitempty"`
 	// Accepted counts the ranges of windows that the request has accepted.
 	Accepted int `json:"accepted,omitempty"`
+	// AcceptedRestore says that the request has accepted what a restore has done to rows without windows.
+	AcceptedRestore bool `json:"acceptedRestore,omitempty"`
 	// Totals has the numeric columns of the compared rows.
 	Totals []ColumnTotal `json:"totals,omitempty"`
 }

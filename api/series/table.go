@@ -73,7 +73,7 @@ func Reduce(q Query, topic string, source Source) (Result, error) {
 
 	reported := q.Doubts.Reported(doubts.Selection{Ends: ends})
 	result.Doubts = q.Doubts.Periods(reported)
-	result.Warnings = q.Doubts.AddWarning(index.Warnings(topic), reported)
+	result.Warnings = append(q.Doubts.AddWarning(index.Warnings(topic), reported), q.Doubts.RemarksOn(ends)...)
 	if onEdge {
 		result.Warnings = append(result.Warnings, newest.EdgeWarning(topic))
 	}

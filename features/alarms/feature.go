@@ -54,6 +54,11 @@ func Feature(exports *Exports, needs Needs, adapt func(*engine.Options)) hub.Fea
 			role = p.Lead(lead.Job{Name: "alarms", Run: e.Run, OnPartitionZero: true})
 			hooks.Calls = e.Calls()
 			hooks.Health = func() []api.Component { return health(e) }
+			hooks.BeforeBackup = func(ctx context.Context) {
+				if err := e.Save(ctx); err != nil { // broken rules must not keep anybody from backing up the devices
+					p.Logger.Warn("the backup may lack the newest timers of alarm rules", "err", err)
+				}
+			}
 		}
 		addAdmin(p, needs, e, registry, hooks)
 		return hooks, nil

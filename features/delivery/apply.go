@@ -383,7 +383,7 @@ func (m *Manager) noteBacklog(ctx context.Context, c *change, start sinks.Start)
 	ranges, _ := m.o.Log.Offsets(ctx, c.Topic) // a topic that does not exist yet has no backlog
 	var backlog int64                          // includes transaction markers
 	for partition, r := range ranges {
-		backlog += max(r.Stable-max(r.Start, start.Offsets[partition]), 0)
+		backlog += m.o.Log.Gaps(c.Topic, partition).Count(max(r.Start, start.Offsets[partition]), r.Stable)
 	}
 	if backlog > 0 {
 		c.notef("the webhook first receives a backlog of up to %d old rows that topic %s already has; to post only new rows, apply the sink with --restart --from now", backlog, c.Topic)

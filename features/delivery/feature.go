@@ -17,6 +17,7 @@ import (
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
+	"github.com/gemello/gemello/internal/commitgate"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sinks"
@@ -35,6 +36,8 @@ type Needs struct {
 	Fields func() []history.Field
 	// Units returns [alarm.Device.Units] for a device.
 	Units func(deviceID string, twin *device.Twin) map[string]string
+	// Commits lets a backup hold back the files of sinks.
+	Commits *commitgate.Gate
 }
 
 // Feature returns the feature that delivers topics to sinks. If wrap is not nil, it replaces each
@@ -44,7 +47,7 @@ func Feature(exports *Exports, needs Needs, wrap func(definition.Sink, sinks.Sin
 }
 
 func open(p *hub.Parts, exports *Exports, needs Needs, wrap func(definition.Sink, sinks.Sink) sinks.Sink) (*hub.Hooks, error) {
-	folders, err := openArchive(p)
+	folders, err := openArchive(p, needs.Commits)
 	if err != nil {
 		return nil, err
 	}
@@ -57,7 +60,7 @@ func open(p *hub.Parts, exports *Exports, needs Needs, wrap func(definition.Sink
 	o := Options{
 		Hub: p.Config.Hub, NodeName: p.Node, Node: p.Actors, Topics: p.Topics, Log: p.Log, Appender: appender, Sealer: p.Sealer,
 		Build: kinds.build, FindTopic: p.FindTopic, Gateway: p.IsGateway(), GroupTags: p.GroupTags, Schemas: p.Schemas,
-		Now: p.Clock.Now, Logger: p.Logger, Registerer: p.Registerer,
+		Now: p.Clock.Now, Logger: p.Logger, Registerer: p.Registerer, AllPaused: p.Rehearsal,
 	}
 	if wrap != nil {
 		o.Build = func(d definition.Sink) (sinks.Sink, error) {
@@ -101,12 +104,12 @@ func (m *Manager) readersOf(ctx context.Context, topic string) (readers []topica
 }
 
 // openArchive prepares what the sinks that write files share.
-func openArchive(p *hub.Parts) (*archive.Archive, error) {
+func openArchive(p *hub.Parts, commits *commitgate.Gate) (*archive.Archive, error) {
 	return archive.Open(archive.Options{
 		Data: p.Data.Path, Node: p.Node, Chosen: p.Config.Archive.Dir != "", Peers: p.OtherNodes, Cluster: p.Actors,
 		Sinks: file.Options{
 			Log: p.Log, Hub: p.Config.Hub, ArchiveDir: p.Config.ArchiveDir(p.Data.Path), KeepFree: int64(p.Config.Files.KeepFree),
-			OwnBlobs: p.Files.Containers(), Network: p.Network, Now: p.Clock.Now,
+			OwnBlobs: p.Files.Containers(), Network: p.Network, Now: p.Clock.Now, Commits: commits,
 		},
 	})
 }

@@ -24,6 +24,9 @@ import (
 
 // Options configure a Manager. All fields are required.
 type Options struct {
+	// AllPaused keeps every sink from delivering, whatever the settings say.
+	AllPaused bool
+
 	Hub      string
 	NodeName string
 	Node     *actors.Node

@@ -101,9 +101,10 @@ func (m *Manager) oldestAge(ctx context.Context, topic string) time.Duration {
 	if err != nil {
 		return 0
 	}
+	size := func(p int32) int64 { return m.o.Log.Gaps(topic, p).Count(ranges[p].Start, ranges[p].Stable) }
 	var longest int32
-	for p, r := range ranges {
-		if r.Stable-r.Start > ranges[longest].Stable-ranges[longest].Start {
+	for p := range ranges {
+		if size(p) > size(longest) {
 			longest = p
 		}
 	}

@@ -91,7 +91,7 @@ func (m *Manager) reconcile() {
 		if r == nil || r.id != s.ID || !bytes.Equal(r.sealed, s.Sealed) {
 			m.runs[name] = m.startLocked(name, s)
 		} else if r.worker != nil {
-			r.worker.SetPaused(s.Paused)
+			r.worker.SetPaused(s.Paused || m.o.AllPaused)
 			r.worker.SetRetry(s.Retry.Running())
 		}
 	}
@@ -145,7 +145,7 @@ func (m *Manager) workerOptions(name string, s *definition.Stored, sink sinks.Si
 	copy(start.TopicID[:], s.StartTopic)
 	return sinks.WorkerOptions{
 		Name: name, ID: s.ID, Moves: s.Moves, HubID: m.hubID, Topic: s.Definition.Topic, Group: sinks.Group(m.o.Hub, name),
-		Sink: sink, Start: start, Paused: s.Paused,
+		Sink: sink, Start: start, Paused: s.Paused || m.o.AllPaused,
 		Hub: m.o.Hub, Created: s.Created, Destination: s.Destination, Process: m.process,
 		Mine: func(p int32) bool { return m.o.Node.Runs((p + s.Shift) % m.o.Node.Partitions()) },
 		Log:  m.o.Log, Appender: m.o.Appender, DeadLetterTopic: eventlog.HubTopic(m.o.Hub, eventlog.TopicDeadLetter),

@@ -24,6 +24,7 @@ import (
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/hub/setback"
+	"github.com/gemello/gemello/internal/commitgate"
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/windows"
@@ -44,18 +45,20 @@ type Needs struct {
 	Fields func() []history.Field
 	// Doubts returns the doubtful windows of a topic.
 	Doubts func(ctx context.Context, topic string) (doubts.Table, error)
+	// Commits lets a backup hold back the manifests.
+	Commits *commitgate.Gate
 }
 
 // Feature returns the feature that keeps and reads the history. If adapt is not nil, it changes the
 // options of the recorder, for a fault test.
-func Feature(needs Needs, adapt func(*recorder.Options)) hub.Feature {
+func Feature(exports *Exports, needs Needs, adapt func(*recorder.Options)) hub.Feature {
 	return hub.Feature{
 		Name: "history", Gates: []actors.Gate{{Level: editLevel, What: editWhat}},
-		Open: func(p *hub.Parts) (*hub.Hooks, error) { return open(p, needs, adapt) },
+		Open: func(p *hub.Parts) (*hub.Hooks, error) { return open(p, exports, needs, adapt) },
 	}
 }
 
-func open(p *hub.Parts, needs Needs, adapt func(*recorder.Options)) (*hub.Hooks, error) {
+func open(p *hub.Parts, exports *Exports, needs Needs, adapt func(*recorder.Options)) (*hub.Hooks, error) {
 	scratch := p.Data.Join(scratchDir)
 	if err := os.RemoveAll(scratch); err != nil {
 		return nil, fmt.Errorf("cannot remove the temporary files of the history: %w", err)
@@ -94,7 +97,7 @@ func open(p *hub.Parts, needs Needs, adapt func(*recorder.Options)) (*hub.Hooks,
 	if err != nil {
 		return nil, err // the keeper has not done any I/O yet
 	}
-	hooks.Past = queries
+	hooks.Past, exports.keeper = queries, edit.keeper
 	rewriting.Reader, rewriting.Pace = queries.Reader, queries.Budget.Pace
 	rewriting.Facts, rewriting.Announce = witness.Store{Settings: p.Actors.SharedSettings()}, rewriting.announce
 	hooks.Calls = append(calls(p.Node, edit.keeper), queries.Running.Calls()...)
@@ -119,7 +122,7 @@ func openKeeper(p *hub.Parts, needs Needs, registry *topics.Registry, deleted *d
 	}
 	k := &keeper{
 		p: p, location: location, topics: registry, deleted: deleted, sharing: watchSharing(p, location), metrics: newMetrics(p.Registerer),
-		store: manifest.NewStore(location, hubID), lastRecorded: p.Clock.Now(),
+		store: manifest.NewStore(location, hubID), lastRecorded: p.Clock.Now(), settled: make(chan struct{}),
 		reading: share.New(share.Options{Size: 2, Reserved: 1, PerHolder: 1, Waiting: math.MaxInt}),
 	}
 	k.shared.Store(k.sharing == nil)
@@ -127,7 +130,7 @@ func openKeeper(p *hub.Parts, needs Needs, registry *topics.Registry, deleted *d
 	o := recorder.Options{
 		Log: p.Log, Hub: p.Config.Hub, Store: k.store, Sources: k.sources, Deleted: deleted.Known, MaxBytes: int64(p.Config.History.MaxBytes),
 		Announce: k.announceImport, Overlay: rewriting.correct, Facts: witness.Store{Settings: p.Actors.SharedSettings()}.Load,
-		Declared: needs.Fields, Shared: p.OtherNodes != nil, BufferBytes: memoryShare(p), Logger: p.Logger, Registerer: p.Registerer,
+		Commits: needs.Commits, Declared: needs.Fields, Shared: p.OtherNodes != nil, BufferBytes: memoryShare(p), Logger: p.Logger, Registerer: p.Registerer,
 	}
 	if adapt != nil {
 		adapt(&o)

@@ -54,6 +54,8 @@ type keeper struct {
 	shared atomic.Bool // all nodes are known to use the same location
 	ran    bool        // run has been called, so the node did not fail to start
 
+	settled chan struct{} // closed when no restored copy waits to be moved to the location
+
 	lastDropped time.Time // see dropDeletions
 
 	mu            sync.Mutex          // guards the following
@@ -88,7 +90,7 @@ func (k *keeper) noteDamage(source string, e *history.FileError) {
 }
 
 // recording reports whether this node should write the files now.
-func (k *keeper) recording() bool { return k.shared.Load() && k.role.Leads() }
+func (k *keeper) recording() bool { return k.shared.Load() && k.role.Leads() && k.isSettled() }
 
 // lead makes the recorder look at its sources when this node begins to lead, and when it stops leading.
 func (k *keeper) lead(ctx context.Context, rewriting *rewriter) {
@@ -101,7 +103,11 @@ func (k *keeper) lead(ctx context.Context, rewriting *rewriter) {
 func (k *keeper) run(ctx context.Context) {
 	k.ran = true
 	var all sync.WaitGroup
-	all.Go(func() { k.recorder.Run(ctx) })
+	all.Go(func() {
+		if k.settleRestoredCopy(ctx) {
+			k.recorder.Run(ctx)
+		}
+	})
 	if k.sharing != nil {
 		all.Go(func() { k.followSharing(ctx) })
 	}

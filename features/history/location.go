@@ -95,14 +95,18 @@ func isWithin(dir, parent string) bool {
 // warnOfUnusedFolder logs that the default folder has files which the node neither reads nor deletes.
 func warnOfUnusedFolder(p *hub.Parts, used destination.Store) {
 	dir := p.Data.Join(datadir.HistoryDir)
-	folder, err := os.Stat(dir)
-	if err != nil {
+	if _, err := os.Stat(dir); err != nil {
 		return
 	}
-	if used != nil {
-		if location, err := os.Stat(used.Locate("")); err == nil && os.SameFile(folder, location) {
-			return
-		}
+	if used != nil && (isSameFolder(dir, used) || hasRestoredCopy(p)) {
+		return
 	}
 	p.Logger.Warn("the data directory has a history that this node does not use; move the files to history.location, or delete them", "folder", dir)
+}
+
+// isSameFolder reports whether a store is an existing folder, under whatever name.
+func isSameFolder(dir string, store destination.Store) bool {
+	folder, folderErr := os.Stat(dir)
+	location, locationErr := os.Stat(store.Locate(""))
+	return folderErr == nil && locationErr == nil && os.SameFile(folder, location)
 }

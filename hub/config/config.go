@@ -32,6 +32,7 @@ type Config struct {
 	Updates   UpdatesConfig         `yaml:"updates"`
 	Archive   ArchiveConfig         `yaml:"archive"`
 	History   HistoryConfig         `yaml:"history"`
+	Backup    BackupConfig          `yaml:"backup"`
 	Throttle  ThrottleConfig        `yaml:"throttle"`
 	Edge      EdgeConfig            `yaml:"edge"`
 	IPFilter  []string              `yaml:"ip_filter" limit:"nonnull" usage:"IP filter rules for this node, such as 'accept 10.0.0.0/8' or 'reject 0.0.0.0/0 devices'; the first matching rule applies"`
@@ -253,6 +254,7 @@ func Default() *Config {
 		Files:    defaultFiles(),
 		Updates:  defaultUpdates(),
 		History:  defaultHistory(),
+		Backup:   defaultBackup(),
 		Throttle: DefaultThrottle(),
 		Edge:     EdgeConfig{KeepAlive: Duration(20 * time.Second), StoreBytes: 1 << 30, FirmwareBytes: 2 << 30},
 		Routing:  RoutingConfig{MaxRoutes: 100, MaxEndpoints: 10, MaxEnrichments: 10},

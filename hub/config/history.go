@@ -1,7 +1,6 @@
 package config
 
 import (
-	"net/url"
 	"strings"
 	"time"
 
@@ -41,23 +40,11 @@ func defaultHistory() HistoryConfig {
 }
 
 // InBucket reports whether history.location is a URL instead of a folder.
-func (h *HistoryConfig) InBucket() bool { return strings.Contains(h.Location, "://") }
+func (h *HistoryConfig) InBucket() bool { return IsBucket(h.Location) }
 
 // Bucket returns the bucket of a valid configuration for which InBucket is true. It does no I/O.
 func (h *HistoryConfig) Bucket(stageDir string, disk destination.Disk, network sockets.Network) (*destination.Bucket, error) {
-	u, err := url.Parse(h.Location)
-	if err != nil {
-		return nil, err
-	}
-	return destination.NewBucket(u, destination.BucketOptions{
-		Endpoint: h.S3.Endpoint, Region: h.S3.Region, Addressing: h.S3.Addressing,
-		AccessKey: h.S3.AccessKey, SecretKey: h.S3.SecretKey, SessionToken: h.S3.SessionToken,
-		StageDir: stageDir, Disk: disk, Network: network,
-		Names: destination.BucketNames{
-			Endpoint: "history.s3.endpoint", Addressing: "history.s3.addressing", AccessKey: "history.s3.access_key",
-			SecretKey: "history.s3.secret_key_file", SessionToken: "history.s3.session_token_file", Renew: "restart the node",
-		},
-	})
+	return h.S3.bucket("history", h.Location, stageDir, disk, network)
 }
 
 func (c *Config) validateHistory() error {
@@ -83,27 +70,5 @@ func (c *Config) validateHistory() error {
 			return c.Bad("history.location", h.Location, locations, "")
 		}
 	}
-	if !h.InBucket() {
-		if strings.HasPrefix(h.Location, "s3:") {
-			return c.Bad("history.location", "s3:...", locations, "")
-		}
-		for _, k := range Keys(c) {
-			if strings.HasPrefix(k.Path, "history.s3.") && !k.Secret && k.Value.String() != "" {
-				return c.unusable(k.Path, "...", "this key requires an S3 bucket in history.location", "set history.location to s3://BUCKET/PREFIX, or remove "+k.Path)
-			}
-		}
-		return nil
-	}
-	// A URL of another form may contain a secret, so the errors show only its scheme.
-	scheme, _, _ := strings.Cut(h.Location, "://")
-	if u, err := url.Parse(h.Location); err != nil || u.Scheme != "s3" || u.User != nil || u.RawQuery != "" || u.Fragment != "" {
-		return c.Bad("history.location", scheme+"://...", locations, "give the server and the credentials of a bucket in the history.s3 keys")
-	}
-	if strings.Contains(h.S3.Endpoint, "?") {
-		return c.Bad("history.s3.endpoint", "...", "a URL such as https://HOST:PORT", "")
-	}
-	if _, err := h.Bucket("", destination.Disk{}, nil); err != nil {
-		return c.unusable("history.location", h.Location, err.Error(), "")
-	}
-	return nil
+	return c.validateLocation("history", h.Location, locations, &h.S3)
 }

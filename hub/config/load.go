@@ -165,6 +165,8 @@ func (c *Config) readSecrets() error {
 		{"oidc.client_secret_file", c.OIDC.ClientSecretFile, "client secret", "oidc.client_secret", &c.OIDC.ClientSecret},
 		{"history.s3.secret_key_file", c.History.S3.SecretKeyFile, "secret access key", "history.s3.secret_key", &c.History.S3.SecretKey},
 		{"history.s3.session_token_file", c.History.S3.SessionTokenFile, "session token", "history.s3.session_token", &c.History.S3.SessionToken},
+		{"backup.s3.secret_key_file", c.Backup.S3.SecretKeyFile, "secret access key", "backup.s3.secret_key", &c.Backup.S3.SecretKey},
+		{"backup.s3.session_token_file", c.Backup.S3.SessionTokenFile, "session token", "backup.s3.session_token", &c.Backup.S3.SessionToken},
 	} {
 		if x.file == "" {
 			continue

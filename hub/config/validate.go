@@ -34,7 +34,7 @@ const (
 func (c *Config) Validate() error {
 	for _, check := range []func() error{
 		c.validateNames, c.validateNode, c.validateLog, c.validateListeners, c.validateMQTT, c.validateTLS,
-		c.validateSecrets, c.validateOIDC, c.validateCluster, c.validateLimits, c.validateCommands, c.validateFiles, c.validateUpdates, c.validateHistory, c.validateThrottle, c.validateIPFilter, c.ValidatePipelines, c.validateQueries, c.validateBridges, c.validateRouting, c.validateSinks, c.validateMap, c.validateEdge,
+		c.validateSecrets, c.validateOIDC, c.validateCluster, c.validateLimits, c.validateCommands, c.validateFiles, c.validateUpdates, c.validateHistory, c.validateBackup, c.validateThrottle, c.validateIPFilter, c.ValidatePipelines, c.validateQueries, c.validateBridges, c.validateRouting, c.validateSinks, c.validateMap, c.validateEdge,
 	} {
 		if err := check(); err != nil {
 			return err

@@ -34,6 +34,13 @@ const (
 	HistoryDir = "history"
 	// RestoringFile is the first file that a restore writes, and is deleted when the restore is complete.
 	RestoringFile = "restoring"
+	// RehearsalFile marks a directory that gemello restore --rehearse has filled.
+	RehearsalFile = "rehearsal"
+	// AppliedFile and RetentionFile say which configuration the node has given to the hub.
+	AppliedFile   = "applied.json"
+	RetentionFile = "retention"
+	// LogDir has the embedded log.
+	LogDir = "log"
 )
 
 // Dir is a node's directory, held by this process until Close.
@@ -138,7 +145,7 @@ func cutShort(entries []fs.DirEntry) bool {
 	some := false
 	for _, e := range entries {
 		switch e.Name() {
-		case "log", HubIDFile, HubKeyFile, PkiDir:
+		case LogDir, HubIDFile, HubKeyFile, PkiDir:
 			some = true
 		default:
 			if !allowedWhenNew(e.Name()) {

@@ -58,7 +58,7 @@ func (g *topicReading) readNewest(ctx context.Context, first map[int32]int64, of
 		for p, b := range n.parts {
 			if n.mayHold(b) {
 				open[p] = b.from
-				b.from, b.oldest = max(b.low, b.from-stretch), time.Time{}
+				b.from, b.oldest = max(b.low, g.gaps(p).Back(b.from, stretch)), time.Time{}
 				g.reader.Assign(g.r.Topic, p, b.from)
 			}
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/internal/outage"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/offsetgap"
 )
 
 // topicReading is one reading of a topic.
@@ -201,7 +202,7 @@ func (g *topicReading) rest(ctx context.Context, behind map[int32]bool) error {
 	}
 	for p, at := range g.at {
 		end := max(at, offsets[p].Stable)
-		g.skipped += end - at
+		g.skipped += g.gaps(p).Count(at, end)
 		g.at[p], g.next[p] = end, end
 		g.reader.Assign(g.r.Topic, p, end)
 	}
@@ -225,6 +226,10 @@ func (g *topicReading) hand(b *eventlog.Batch, end int64, more bool) error {
 	return nil
 }
 
+func (g *topicReading) gaps(partition int32) offsetgap.List {
+	return g.t.Log.Gaps(g.r.Topic, partition)
+}
+
 // catchUp goes on with the oldest record where retention has overtaken the reader.
 func (g *topicReading) catchUp(ctx context.Context, b *eventlog.Batch) error {
 	offsets, err := g.t.offsets(ctx, b.Topic)
@@ -232,7 +237,7 @@ func (g *topicReading) catchUp(ctx context.Context, b *eventlog.Batch) error {
 		return err
 	}
 	o := offsets[b.Partition]
-	g.skipped += max(o.Start-b.Next, 0)
+	g.skipped += g.gaps(b.Partition).Count(b.Next, o.Start)
 	b.Next, b.Stable = o.Start, o.Stable
 	g.next[b.Partition] = o.Start
 	g.reader.Assign(b.Topic, b.Partition, o.Start)

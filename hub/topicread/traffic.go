@@ -38,7 +38,7 @@ func (t Reader) trafficAt(ctx context.Context, r api.TrafficRequest, now time.Ti
 	// Each lookup moves the starts of the ranges to the start of a step. The records that the lookup
 	// passes belong to the step before.
 	for i := range r.Steps {
-		start, before := from.Add(time.Duration(i)*step), recordsIn(uncounted)
+		start, before := from.Add(time.Duration(i)*step), t.recordsIn(topic, uncounted)
 		if before == 0 || !start.After(oldest) {
 			continue
 		}
@@ -51,16 +51,16 @@ func (t Reader) trafficAt(ctx context.Context, r api.TrafficRequest, now time.Ti
 			uncounted[p] = o
 		}
 		if i > 0 {
-			traffic.Counts[i-1] = before - recordsIn(uncounted)
+			traffic.Counts[i-1] = before - t.recordsIn(topic, uncounted)
 		}
 	}
-	traffic.Counts[r.Steps-1] = recordsIn(uncounted)
+	traffic.Counts[r.Steps-1] = t.recordsIn(topic, uncounted)
 	return traffic, nil
 }
 
-func recordsIn(ranges map[int32]eventlog.Range) (n int64) {
-	for _, o := range ranges {
-		n += o.High - o.Start
+func (t Reader) recordsIn(topic string, ranges map[int32]eventlog.Range) (n int64) {
+	for p, o := range ranges {
+		n += t.Log.Gaps(topic, p).Count(o.Start, o.High)
 	}
 	return n
 }

@@ -28,6 +28,8 @@ type FolderOptions struct {
 	// Setting is the configuration key that names Root, for errors.
 	Setting string
 	Disk    Disk
+	// Private makes the files readable only by the node's user.
+	Private bool
 	// CheckShared is called before each write. It returns an error if other nodes would not see the
 	// file. If CheckShared is nil, the node is alone.
 	CheckShared func(context.Context) error
@@ -158,7 +160,11 @@ func (f *Folder) Put(ctx context.Context, name, _ string, write func(io.Writer) 
 // frozen writer may still be writing the same file.
 func (f *Folder) writeTemp(root *os.Root, limits Disk, prefix string, write func(io.Writer) error) (string, error) {
 	name := path.Join(tempDir, prefix+"-"+rand.Text()+".tmp")
-	file, err := root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+	mode := os.FileMode(0o644)
+	if f.o.Private {
+		mode = 0o600
+	}
+	file, err := root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if err != nil {
 		return "", err
 	}

@@ -61,7 +61,7 @@ func (f *Feed) Seek(ctx context.Context, partition int32, number int64) (int64, 
 	switch {
 	case err != nil:
 		return 0, err
-	case number-1 > newest.Number:
+	case number-1 > newest.Number && number > s.numbering.Next: // a restore leaves out numbers
 		return 0, ErrPastEnd
 	case number > newest.Number:
 		return s.bounds.Stable, nil

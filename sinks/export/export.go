@@ -84,6 +84,7 @@ func Write(ctx context.Context, log *eventlog.Log, r Request, w io.Writer) (coun
 	if err != nil {
 		return 0, err
 	}
+	e.warn(e.Doubts.RemarksOn(e.ends)...)
 	if e.onEdge {
 		warning := newest.EdgeWarning(r.Topic)
 		warning.Message += ", and export with --newest"

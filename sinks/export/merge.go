@@ -36,7 +36,7 @@ func newMerge(log *eventlog.Log, topic string, spans map[int32]span) *merge {
 	m := &merge{log: log, topic: topic}
 	for partition, s := range spans {
 		m.all = append(m.all, &source{partition: partition, cursor: log.NewCursor(topic, partition, s.from), left: s})
-		m.total += s.to - s.from
+		m.total += log.Gaps(topic, partition).Count(s.from, s.to)
 	}
 	return m
 }
@@ -92,7 +92,7 @@ func (m *merge) advance(ctx context.Context, s *source) (err error) {
 }
 
 func (m *merge) moveTo(s *source, offset int64) {
-	m.read += offset - s.left.from
+	m.read += m.log.Gaps(m.topic, s.partition).Count(s.left.from, offset)
 	s.left.from = offset
 }
 
@@ -115,7 +115,7 @@ func (m *merge) used() map[int32]span {
 	return spans
 }
 
-func (m *merge) progress() float64 { return float64(m.read) / float64(m.total) }
+func (m *merge) progress() float64 { return float64(m.read) / float64(max(m.total, 1)) }
 
 func (m *merge) close() {
 	for _, s := range m.all {

@@ -1,12 +1,15 @@
 package file
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net/url"
 	"path/filepath"
 	"strings"
 
+	"github.com/gemello/gemello/internal/commitgate"
 	"github.com/gemello/gemello/persistence/destination"
 	"github.com/gemello/gemello/sinks/definition"
 )
@@ -45,9 +48,20 @@ func newFolder(name string, o *Options) (destination.Writer, error) {
 	case strings.Contains(inside, "sig="): // the name of a folder is shown to users
 		return nil, errDestination
 	}
-	return destination.NewFolder(destination.FolderOptions{
+	folder := destination.NewFolder(destination.FolderOptions{
 		Root: o.ArchiveDir, Name: inside, Setting: "archive.dir", Disk: o.disk(), CheckShared: o.CheckShared, Now: o.Now,
-	}), nil
+	})
+	return gatedFolder{folder, o.Commits}, nil
+}
+
+// gatedFolder gets no file while a backup takes its checkpoint. A restored sink would write the rows of such a file again.
+type gatedFolder struct {
+	*destination.Folder
+	commits *commitgate.Gate
+}
+
+func (f gatedFolder) Put(ctx context.Context, name, contentType string, write func(io.Writer) error) error {
+	return f.commits.Pass(ctx, func() error { return f.Folder.Put(ctx, name, contentType, write) })
 }
 
 func newBucket(u *url.URL, def *definition.Sink, o *Options) (destination.Writer, error) {

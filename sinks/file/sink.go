@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/gemello/gemello/internal/commitgate"
 	"github.com/gemello/gemello/internal/duration"
 	"github.com/gemello/gemello/internal/sockets"
 	"github.com/gemello/gemello/persistence/destination"
@@ -22,6 +23,9 @@ import (
 // Options connect a file sink to its node. Log, Hub and SpoolDir are required, and ArchiveDir for
 // a sink that writes to a folder.
 type Options struct {
+	// Commits lets a backup hold back the files of folders. It may be nil.
+	Commits *commitgate.Gate
+
 	Log *eventlog.Log
 	Hub string // the hub's name, which begins the names of its topics
 	// ArchiveDir is the directory below which all folders are. It is created when it is needed.

@@ -14,10 +14,19 @@ const QuietFor = windows.Minute
 type Table struct {
 	Topic   string
 	Writers []Writer
+	// Remarks are about the rows of pipelines without windows, which no repair can compute.
+	Remarks []Remark
 	// Now is the time of the read.
 	Now windows.Tick
 	// Concealed says that the reader may not see pipelines, and so gets only windows and reasons.
 	Concealed bool
+}
+
+// Remark says what is wrong with the rows that a pipeline has written in some time.
+type Remark struct {
+	Pipeline string
+	Written  windows.Span
+	Text     string
 }
 
 // Writer has the doubtful windows among the rows of one pipeline.

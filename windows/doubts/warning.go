@@ -20,6 +20,9 @@ const (
 	IncompleteRows = "incompleteRows"
 )
 
+// RestoredRows is the code of a [Remark].
+const RestoredRows = "restoredRows"
+
 const (
 	// maxCauses is how many causes a warning spells out.
 	maxCauses = 2
@@ -45,6 +48,27 @@ func (t *Table) AddWarning(others []warning.Coded, reported Set) []warning.Coded
 		return all
 	}
 	return append(all, w)
+}
+
+// RemarksOn returns the remarks about the rows that were written in some time.
+func (t *Table) RemarksOn(written windows.Span) (list []warning.Coded) {
+	for _, r := range t.Remarks {
+		if !r.Written.Overlaps(written) {
+			continue
+		}
+
+		text := fmt.Sprintf("rows of %s are in doubt: %s", t.Topic, r.Text)
+		if !t.Concealed {
+			text += "; " + AcceptAdvice(r.Pipeline)
+		}
+		list = append(list, warning.Coded{Code: RestoredRows, Message: text})
+	}
+	return list
+}
+
+// AcceptAdvice says how a remark ends.
+func AcceptAdvice(pipeline string) string {
+	return fmt.Sprintf("no repair can change that, so to end this warning, run 'gemello pipeline repair %s --accept'", pipeline)
 }
 
 // Warning returns the one warning about some reported entries of the table. It reports false if there are none.

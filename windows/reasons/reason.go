@@ -26,6 +26,7 @@ const (
 	NeedsReread     Code = "needs-reread"   // the subject is the device type
 	ValuesRemoved   Code = "values-removed"
 	SourceCorrected Code = "source-corrected"
+	CountedTwice    Code = "counted-twice"
 	KeptEarlier     Code = "kept-earlier" // by a release that stored no cause
 )
 

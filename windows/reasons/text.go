@@ -16,6 +16,7 @@ var texts = map[Code]string{
 	KeptEarlier:     "they needed a repair before the upgrade",
 	SourceCorrected: "rows of the source were corrected",
 
+	CountedTwice:   "a restore has made the source repeat rows, which they may count twice",
 	InputLost:      "retention deleted input before the pipeline had read it",
 	MarkedRows:     "some input was missing when they were computed",
 	Restored:       "the hub was restored from a backup without them",

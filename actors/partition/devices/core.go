@@ -31,6 +31,9 @@ type DevicesOptions struct {
 	// Routing.Events gets twin changes, life cycle and connection state
 	// (azure-iot-wire 9.5) besides telemetry; "" emits none.
 	Routing RoutingTopics
+	// HeldBelow is the offset before which a restore has held back all work; see [RestoredWork]. The core ignores
+	// the records before it that would start work, which it had not applied yet when the backup was made.
+	HeldBelow int64
 }
 
 // Core keeps the identities and twins of the devices and modules of one
@@ -202,6 +205,9 @@ func (d *Core) apply(r *partition.Record) error {
 	kind := r.Header(device.HeaderKind)
 	if refused, err := d.refuseOnGateway(partition.Text(kind), r); refused || err != nil {
 		return err
+	}
+	if r.Offset < d.o.HeldBelow && startsWork(partition.Text(kind)) {
+		return nil
 	}
 	if isAction(partition.Text(kind), r) {
 		return d.action(string(kind), r)

@@ -25,6 +25,8 @@ type RestoredWork struct {
 	// Hold pauses the campaigns, cancels the jobs and drops the commands.
 	Hold bool      `json:"held"`
 	Now  time.Time `json:"-"`
+	// SameLog says that the restored hub keeps the device log.
+	SameLog bool `json:"-"`
 
 	// Campaigns and Jobs have their status in the backup.
 	Campaigns []RestoredCampaign `json:"campaigns,omitempty"`
@@ -60,6 +62,15 @@ type RestoredQueue struct {
 	Commands  int    `json:"commands"`
 }
 
+// startsWork reports whether a kind of record can give work to devices that a hold would have ended.
+func startsWork(kind string) bool {
+	switch kind {
+	case device.KindCommand, device.KindJob, device.KindJobPart, device.KindJobStep, campaign.KindCampaign, campaign.KindPart:
+		return true
+	}
+	return false
+}
+
 // queue counts the commands of a device, and drops them if the work is held. Dropped commands
 // produce no feedback, because the old hub may already have reported their real outcome.
 func (w *RestoredWork) queue(d *Device) {
@@ -85,7 +96,7 @@ func (w *RestoredWork) queue(d *Device) {
 // to restore, or nil if the record is left out.
 func (w *RestoredWork) value(key string, state []byte) ([]byte, error) {
 	switch {
-	case strings.HasPrefix(key, "/"+nameRefusals):
+	case strings.HasPrefix(key, "/"+nameRefusals) && !w.SameLog:
 		return nil, nil // the offsets are those of the old device log
 	case strings.HasPrefix(key, "/"+nameJob):
 		return rewrite(state, w.job)

@@ -52,6 +52,8 @@ type Options struct {
 	Deleted func(Run) bool
 	// Stamp returns the stamp of a query by its index in a run. It affects only headers, and may be nil.
 	Stamp func(run Run, query int) rowid.Stamp
+	// Lost returns the arrival times whose records a query's source has lost in restores. It affects only headers, and may be nil.
+	Lost func(leaf *sql.Query) []windows.Span
 
 	// Compile is [Compile], or what has its queries already: cores can share them. nil: Compile.
 	Compile func(d *Definition, singlePartition bool) ([]*sql.Query, error)

@@ -1,6 +1,8 @@
 package pipelines
 
 import (
+	"slices"
+
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
@@ -13,7 +15,8 @@ type labels struct {
 	labeler  *sql.Labeler
 	stamp    rowid.Stamp
 	lookback windows.Tick
-	parted   bool // the query reads a topic, whose keys may be in any partition
+	lost     []windows.Span // the event times of the input that restores have lost
+	parted   bool           // the query reads a topic, whose keys may be in any partition
 
 	window  labelledWindow // of header
 	header  []byte         // without a group
@@ -40,7 +43,29 @@ func (c *Core) newLabels(d *Definition, queries []*sql.Query, at int) *labels {
 	if c.o.Stamp != nil {
 		l.stamp = c.o.Stamp(RunOf(d), at)
 	}
+	if c.o.Lost != nil {
+		l.lost = lostEvents(d, q, c.o.Lost)
+	}
 	return l
+}
+
+// lostEvents returns the event times that lost records can have had in the open windows of a query.
+func lostEvents(d *Definition, q *sql.Query, arrivalsOf func(leaf *sql.Query) []windows.Span) (events []windows.Span) {
+	for _, leaf := range sql.Leaves(q.Parts()) {
+		for _, lost := range arrivalsOf(leaf) {
+			if leaf.Timestamp != nil {
+				lost = lost.Widen(d.Late, 0)
+			}
+			events = append(events, lost)
+		}
+	}
+	return events
+}
+
+// lacks reports whether a row may lack input, if it depends on the event times after first and up to end.
+func (l *labels) lacks(first, end windows.Tick) bool {
+	overlaps := func(lost windows.Span) bool { return first < lost.Last() && end >= lost.First() }
+	return l.stamp.Lacks(first) || slices.ContainsFunc(l.lost, overlaps)
 }
 
 // labelRow gives the newest output its label. marked says that the output has device.HeaderIncomplete.
@@ -78,7 +103,7 @@ func (p *pipeline) labelOf(q *sql.Query, env *sql.Env, res *windows.Result, mark
 	if q.Window != nil && q.Operator == nil { // the window's own reach includes GRACE and the longest month
 		first = label.Start - (l.lookback - q.Reach())
 	}
-	label.Incomplete, label.Rewritten = marked || l.stamp.Lacks(first), l.stamp.Rewrites.Has(label.End)
+	label.Incomplete, label.Rewritten = marked || l.lacks(first, label.End), l.stamp.Rewrites.Has(label.End)
 	if label.Incomplete {
 		p.markRows(label.End, label.End)
 	}

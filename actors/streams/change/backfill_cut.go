@@ -30,7 +30,7 @@ func (ed *Editor) deletedUpTo(ctx context.Context, topic string, offsets []int64
 		return windows.MinTick, nil
 	}
 
-	size := func(p int32) int64 { return there[p].Stable - there[p].Start }
+	size := func(p int32) int64 { return ed.Log.Gaps(topic, p).Count(there[p].Start, there[p].Stable) }
 	var fullest int32
 	for p := range int32(len(offsets)) {
 		if size(p) > size(fullest) {

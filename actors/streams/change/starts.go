@@ -98,7 +98,7 @@ func (ed *Editor) startInTopic(ctx context.Context, s *streams.Status, topic str
 		}
 		for i := range s.Partitions {
 			if p := &s.Partitions[i]; p.Source == topic {
-				ahead += max(0, p.Start-ranges[p.Partition].Start)
+				ahead += ed.Log.Gaps(topic, p.Partition).Count(ranges[p.Partition].Start, p.Start)
 			}
 		}
 	}

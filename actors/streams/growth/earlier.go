@@ -119,9 +119,12 @@ func (pl *Planner) sampleKeys(ctx context.Context, topic string) (*keySample, er
 func (pl *Planner) samplePartition(ctx context.Context, sample *keySample, topic string, p int32, all eventlog.Range) error {
 	const lastRecords = 100
 
+	gaps := pl.Log.Gaps(topic, p)
+	distance := max(gaps.Count(all.Start, all.Stable)-lastRecords, 0) / (sampleStretches - 1)
+
 	next := all.Start
 	for stretch := range int64(sampleStretches) {
-		from := max(next, all.Start+(all.Stable-lastRecords-all.Start)/(sampleStretches-1)*stretch)
+		from := max(next, gaps.Forward(all.Start, distance*stretch))
 		records, bytes := 0, 0
 
 		last, err := pl.Log.FirstMatch(ctx, topic, p, from, all.Stable, func(r *eventlog.Record) (enough bool) {

@@ -119,11 +119,12 @@ type sampler struct {
 
 // read adds records of one partition to the sample, up to a limit.
 func (s *sampler) read(ctx context.Context, p int32, r eventlog.Range, limit budget) error {
-	from := max(r.Start, r.Stable-int64(limit.records))
+	gaps := s.log.Gaps(s.topic, p)
+	from := max(r.Start, gaps.Back(r.Stable, int64(limit.records)))
 	if start, given := s.starts[p]; given {
 		from = min(max(r.Start, start), r.Stable)
 	}
-	to := min(from+int64(limit.records), r.Stable)
+	to := min(gaps.Forward(from, int64(limit.records)), r.Stable)
 
 	bytes := 0
 	err := s.log.ScanRange(ctx, s.topic, p, from, to, func(rec *eventlog.Record) error {

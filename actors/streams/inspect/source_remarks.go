@@ -57,7 +57,8 @@ func (ins *Inspector) strayWarnings(ctx context.Context, d *pipelines.Definition
 	seen := 0
 	for p := range int32(min(len(offsets), samplePartitions)) {
 		r := offsets[p]
-		err := ins.Log.ScanRange(ctx, topic, p, max(r.Start, r.Stable-sampleRecords), r.Stable, func(rec *eventlog.Record) error {
+		from := max(r.Start, ins.Log.Gaps(topic, p).Back(r.Stable, sampleRecords))
+		err := ins.Log.ScanRange(ctx, topic, p, from, r.Stable, func(rec *eventlog.Record) error {
 			seen++
 			check.Look(&partition.Record{Offset: rec.Offset, Arrival: windows.TickOf(rec.Timestamp), Key: rec.Key, Value: rec.Value})
 			return nil

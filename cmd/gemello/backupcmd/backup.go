@@ -22,54 +22,84 @@ import (
 
 func NewBackupCmd(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "backup FILE|-",
-		Short: "Back up a running hub to a file",
-		Long: "Back up the device identities, twins, message queues, settings, topic settings, pipeline positions and actor state of a running hub. Each partition is saved " +
-			"as a consistent snapshot. The backup does not include telemetry, pipeline results or open windows. The command names what a restore would lose or repeat.\n\n" +
-			"Device and policy keys in the backup are encrypted with the hub key, which is the hub's master secret. To restore on another machine, use " +
-			"--with-key, which adds the hub key and the node's TLS files.",
-		Args:        cobra.ExactArgs(1),
-		Example:     "gemello backup hub.backup\ngemello backup hub.backup --with-key",
+		Use:   "backup --to LOCATION | FILE | -",
+		Short: "Back up a running hub",
+		Long: "With --to, a node with the embedded log makes an exact backup, which has all that the hub has acknowledged: devices, messages, the history, " +
+			"results, open windows, actors and files. The location is an existing folder on the node's machine, or s3://BUCKET/PREFIX. Each backup adds " +
+			"only the files that the location lacks. For a bucket, the node uses its backup.s3 keys, unless you give those keys here.\n\n" +
+			"With FILE, the command writes a backup file, which is for a move to Kafka or to another number of partitions. That file has devices, settings, " +
+			"pipeline positions and actor state, but no telemetry, results or open windows. The command names what a restore would lose or repeat.\n\n" +
+			"The keys in a backup are encrypted with the hub key, which is the hub's master secret. Keep a copy of that key, or add it with --with-key.",
+		Args:        cobra.MaximumNArgs(1),
+		Example:     "gemello backup --to /mnt/backups/hub\ngemello backup hub.backup --with-key",
 		Annotations: cli.ReadOnly(),
 	}
 	f := cli.AddAdminFlags(a, cmd)
-	withKey := cmd.Flags().Bool("with-key", false, "include the hub key and TLS files; anyone with such a backup has full access to the hub")
+	withKey := cmd.Flags().Bool("with-key", false, "include the hub key, and in a backup file also the TLS files; anyone with such a backup has full access to the hub")
+	to := cmd.Flags().String("to", "", "make an exact backup in this folder on the node's machine, or in s3://BUCKET/PREFIX")
+	bucket := newBucketFlags(a, cmd)
+
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			if args[0] == "-" {
-				r, err := fetchBackup(ctx, c, a.Stdout, *withKey)
-				if err == nil {
-					fmt.Fprint(a.Stderr, backupWarnings(&r.Header))
-				}
-				return err
-			}
-			var r *backupfile.Reader
-			err := datadir.WriteNewFile("backup", args[0], func(w io.Writer) (err error) {
-				r, err = fetchBackup(ctx, c, a.Progress.Writer(w), *withKey)
-				return err
-			})
-			if err != nil {
-				return err
-			}
-			return printBackup(f.PrintJSON, f.JSON, a.Stdout, args[0], r)
-		})
+		switch {
+		case (*to == "") == (len(args) == 0):
+			return config.Usagef("backup: give either --to LOCATION for an exact backup, or the name of a backup file")
+		case *to == "" && isLocation(args[0]):
+			return config.Usagef("backup: %s is not the name of a file; for an exact backup, add --to", config.QuoteValue(args[0]))
+		case *to == "":
+			return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error { return takeFile(ctx, f, c, args[0], *withKey) })
+		}
+
+		request, err := exactRequest(*to, *withKey, bucket)
+		if err != nil {
+			return err
+		}
+		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error { return takeExact(ctx, f, c, request) })
 	}
-	cmd.AddCommand(newBackupVerifyCmd(a))
+	cmd.AddCommand(newBackupListCmd(a), newBackupVerifyCmd(a))
 	return cmd
+}
+
+// takeFile writes a backup file, or with the name -, writes it to the standard output.
+func takeFile(ctx context.Context, f *cli.AdminFlags, c *cli.AdminClient, name string, withKey bool) error {
+	a := f.App
+	if name == "-" {
+		r, err := fetchBackup(ctx, c, a.Stdout, withKey)
+		if err == nil {
+			fmt.Fprint(a.Stderr, backupWarnings(&r.Header))
+		}
+		return err
+	}
+
+	var r *backupfile.Reader
+	err := datadir.WriteNewFile("backup", name, func(w io.Writer) (err error) {
+		r, err = fetchBackup(ctx, c, a.Progress.Writer(w), withKey)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return printBackup(f.PrintJSON, f.JSON, a.Stdout, name, r)
 }
 
 func newBackupVerifyCmd(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "verify FILE", Short: "Check that a backup is complete and undamaged", Args: cobra.ExactArgs(1),
-		Example: "gemello backup verify hub.backup",
+		Use: "verify LOCATION|FILE", Short: "Check that backups are complete and undamaged", Args: cobra.ExactArgs(1),
+		Long:    "Read every file of the exact backups in a folder or a bucket, or a backup file, and compare it with its checksum.",
+		Example: "gemello backup verify /mnt/backups/hub\ngemello backup verify hub.backup",
 	}
 	asJSON := cmd.Flags().Bool("json", false, "print the output as JSON")
 	keyFile := cmd.Flags().String("key-file", "", "file with the hub key; also checks that the backup has not been tampered with")
-	cmd.RunE = func(_ *cobra.Command, args []string) error {
+	bucket := newBucketFlags(a, cmd).withConfig(cmd)
+
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		key, err := readKeyFile("backup verify", *keyFile)
 		if err != nil {
 			return err
 		}
+		if isLocation(args[0]) {
+			return verifyLocation(cmd.Context(), a, bucket, args[0], key, *asJSON)
+		}
+
 		r, err := VerifyBackup(args[0], a.Progress)
 		if err == nil && key != nil {
 			err = r.Verify(key)

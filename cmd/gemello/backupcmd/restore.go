@@ -25,28 +25,30 @@ import (
 type restoreCommand struct {
 	app                *cli.App
 	source             *kafkaSource
-	dir, keyFile       string
+	bucket             *bucketFlags
+	dir, keyFile, at   string
+	rehearse           bool
 	partitions         int // 0: as in the backup
 	hold, dryRun, json bool
 }
 
 func NewRestoreCmd(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "restore FILE",
+		Use:   "restore LOCATION|FILE",
 		Short: "Restore a hub from a backup",
-		Long: "Verify a backup and restore it into an empty data directory. You can then start the hub with \"gemello " +
-			"serve\". If a restore is interrupted, delete the directory and restore again.\n\n" +
-			"To restore a cluster, use --kafka. With --kafka, the command writes the hub's data to Kafka, and copies the " +
-			"hub key and TLS files from the backup to the --data directory. Start the first node of the cluster with that directory.\n\n" +
+		Long: "Restore the newest exact backup in a folder or a bucket, or a backup file, into an empty data directory. You can then start the hub with \"gemello " +
+			"serve\". Stop the old hub for good first, unless you use --rehearse. If a restore is interrupted, delete the directory and restore again.\n\n" +
 			"The command lists the campaigns, jobs and commands (cloud-to-device messages) that will act on devices when the hub " +
 			"starts. They may have been completed or cancelled since the backup. Use --hold to keep them from acting.\n\n" +
+			"With --key-file, the command rejects a backup that has been tampered with.\n\n" +
+			"Only a backup file can be restored with --kafka or --partitions. With --kafka, the command writes the hub's data to Kafka, and copies the " +
+			"hub key and TLS files from the backup to the --data directory. Start the first node of the cluster with that directory. " +
 			"With --partitions, the command distributes the devices over another number of partitions. All jobs and campaigns in " +
-			"the backup must have finished. Use --dry-run to check a backup while the old hub is still running.\n\n" +
-			"With --key-file, the command rejects a backup that has been tampered with.",
+			"the backup must have finished. Use --dry-run to check a backup while the old hub is still running.",
 		Args:    cobra.ExactArgs(1),
-		Example: "gemello restore hub.backup --data ./restored\ngemello restore hub.backup --partitions 64 --dry-run",
+		Example: "gemello restore /mnt/backups/hub --data restored --key-file hub.key\ngemello restore hub.backup --partitions 64 --dry-run",
 	}
-	c := &restoreCommand{app: a, source: newKafkaSource(a, cmd)}
+	c := &restoreCommand{app: a, source: newKafkaSource(a, cmd), bucket: newBucketFlags(a, cmd)}
 	f := cmd.Flags()
 	f.StringVar(&c.dir, "data", "", "data directory to restore into; it must be empty or not exist yet")
 	f.StringVar(&c.keyFile, "key-file", "", "file with the hub key (the hub's master secret), used to check that the backup is authentic. If the backup "+
@@ -54,6 +56,8 @@ func NewRestoreCmd(a *cli.App) *cobra.Command {
 	f.IntVar(&c.partitions, "partitions", 0, fmt.Sprintf("number of partitions of the restored hub, from 1 to %d (default: the number in the backup)", config.MaxPartitions))
 	f.BoolVar(&c.dryRun, "dry-run", false, "check the backup and list what a restore would lose or repeat; --data and --kafka are neither needed nor accessed")
 	f.BoolVar(&c.hold, "hold", false, "pause the backup's campaigns and withdraw their offers, cancel its jobs, and drop its queued commands")
+	f.StringVar(&c.at, "at", "", "restore the exact backup with this number, or the newest one that is not after this time"+cli.TimeUsage)
+	f.BoolVar(&c.rehearse, "rehearse", false, "restore an exact backup for a test beside the running hub; the copy keeps its own history, and its sinks, webhooks, bridges and backups are off")
 	f.BoolVar(&c.json, "json", false, "print the output as JSON")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if f.Changed("partitions") && (c.partitions < 1 || c.partitions > config.MaxPartitions) {
@@ -61,6 +65,13 @@ func NewRestoreCmd(a *cli.App) *cobra.Command {
 		}
 		ctx, stop := c.app.Interruptible(cmd.Context())
 		defer stop()
+
+		if isLocation(args[0]) {
+			return c.runExact(ctx, args[0])
+		}
+		if _, err := os.Stat(args[0]); err == nil && (c.at != "" || c.rehearse) {
+			return config.Usagef("restore: --at and --rehearse need the location of exact backups, but %s is a file", config.QuoteValue(args[0]))
+		}
 		return c.run(ctx, args[0])
 	}
 	return cmd

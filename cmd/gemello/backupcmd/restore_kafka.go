@@ -25,7 +25,7 @@ type kafkaSource struct{ cli.ConfigSource }
 func newKafkaSource(a *cli.App, cmd *cobra.Command) *kafkaSource {
 	s := &kafkaSource{cli.ConfigSource{App: a}}
 	fs := cmd.Flags()
-	fs.StringVar(&s.File, "config", "", "with --kafka, read the log settings from this configuration file")
+	fs.StringVar(&s.File, "config", "", "read the backup.s3 keys, or with --kafka the log settings, from this configuration file")
 	fs.StringSliceVar(&s.Kafka, "kafka", nil, "restore into the Kafka cluster or \"gemello log\" process at these addresses instead of a data directory")
 	s.Flags = cli.ConfigFlags(fs, config.Default(), func(path string) bool {
 		switch path {

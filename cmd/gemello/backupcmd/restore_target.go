@@ -90,6 +90,11 @@ func (t *RestoreTarget) Restore(ctx context.Context, in *backupfile.Reader, key 
 	if err := hub.NoteRetention(t.Dir, t.config().Log.Retention); err != nil {
 		return err
 	}
+	return t.complete()
+}
+
+// complete lets nodes use the directory.
+func (t *RestoreTarget) complete() error {
 	if err := wholefile.Write(filepath.Join(t.Dir, datadir.FormatFile), []byte(strconv.Itoa(datadir.Format)+"\n"), 0o600); err != nil {
 		return err
 	}
@@ -115,10 +120,19 @@ func (t *RestoreTarget) Fill(ctx context.Context, in *backupfile.Reader, o backu
 }
 
 // fillOwnLog starts a log in the directory and fills it.
-func (t *RestoreTarget) fillOwnLog(ctx context.Context, in *backupfile.Reader) (err error) {
+func (t *RestoreTarget) fillOwnLog(ctx context.Context, in *backupfile.Reader) error {
+	return t.withOwnLog(ctx, t.Header.Hub, func(server logserver.Server, log *eventlog.Log) error {
+		return t.Fill(ctx, in, backup.RestoreOptions{Log: log, Begin: server.Begin})
+	})
+}
+
+// withOwnLog runs the log in the directory during a call.
+func (t *RestoreTarget) withOwnLog(ctx context.Context, hubName string, use func(logserver.Server, *eventlog.Log) error) (err error) {
 	server, err := logserver.Start(ctx, logserver.Options{
-		Dir: filepath.Join(t.Dir, "log"), Listener: logserver.NoSocket(), SyncWrites: true,
-		Reserved: hub.EmbeddedAccess(t.Header.Hub),
+		Dir: filepath.Join(t.Dir, datadir.LogDir), Listener: logserver.NoSocket(), SyncWrites: true,
+		Reserved: hub.EmbeddedAccess(hubName),
+		// Only a node knows the retention, and what its pipelines still need.
+		Floor: func(string, int32) (int64, bool) { return 0, true },
 	})
 	if err != nil {
 		return err
@@ -133,7 +147,7 @@ func (t *RestoreTarget) fillOwnLog(ctx context.Context, in *backupfile.Reader) (
 		return err
 	}
 	defer log.Close()
-	return t.Fill(ctx, in, backup.RestoreOptions{Log: log, Begin: server.Begin})
+	return use(server, log)
 }
 
 // fillKafka fills a log that nodes share, or leaves it as it was.

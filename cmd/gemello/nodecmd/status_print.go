@@ -22,6 +22,7 @@ import (
 	"github.com/gemello/gemello/cmd/hubtext"
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/features/alarms/alarmapi"
+	"github.com/gemello/gemello/features/backups/backupapi"
 	"github.com/gemello/gemello/features/delivery/sinkapi"
 	"github.com/gemello/gemello/features/history/statusapi"
 	"github.com/gemello/gemello/hub/config"
@@ -30,7 +31,7 @@ import (
 func NewStatusCmd(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:         "status",
-		Short:       "Show a node's health, listeners, devices, pipelines, sinks and history",
+		Short:       "Show a node's health, listeners, devices, pipelines, sinks, history and backups",
 		Args:        cobra.NoArgs,
 		Example:     "gemello status\ngemello status --data /var/lib/gemello",
 		Annotations: cli.ReadOnly(),
@@ -95,6 +96,9 @@ func summary(ctx context.Context, c *cli.AdminClient) (*nodeSummary, error) {
 	if c.Call(ctx, http.MethodGet, "/history", nil, nil, nil, &s.History) != nil { // likewise, and a gateway has no history
 		s.History = nil
 	}
+	if c.Call(ctx, http.MethodGet, "/backups", nil, nil, nil, &s.Backups) != nil { // likewise
+		s.Backups = nil
+	}
 	s.Alarms = alarmcmd.AlarmSummary(ctx, c)
 	return s, nil
 }
@@ -105,6 +109,7 @@ type nodeSummary struct {
 	Pipelines []pipelineapi.Pipeline `json:"pipelines"`
 	Sinks     []sinkapi.Status       `json:"sinks,omitempty"`
 	History   *statusapi.Status      `json:"history,omitempty"`
+	Backups   *backupapi.Status      `json:"backups,omitempty"`
 	Alarms    *alarmapi.Summary      `json:"alarms,omitempty"`
 	Health    nodeHealth             `json:"health"`
 	Kafka     []string               `json:"kafka,omitempty"` // where Kafka clients read, if the node was found on this machine
@@ -153,6 +158,7 @@ func (s *nodeSummary) print(w io.Writer, now time.Time) error {
 	s.printPipelines(&b)
 	s.printSinks(&b)
 	s.printHistory(&b)
+	s.printBackups(&b)
 	s.printBridges(&b)
 	s.printProblems(&b)
 	_, err := io.WriteString(w, b.String())

@@ -137,13 +137,13 @@ func (s *search) run(ctx context.Context, log *eventlog.Log, topic string, out *
 		}
 		out.Expired = low <= max(offsets.Start, oldest[0])
 	}
-	size := 0
+	size, gaps := 0, log.Gaps(topic, 0)
 	for end, stretch := offsets.Stable, int64(firstStretch); end > low; stretch = min(2*stretch, maxStretch) {
-		if offsets.Stable-end >= maxSearched {
+		if gaps.Count(end, offsets.Stable) >= maxSearched {
 			out.Truncated = true
 			return nil
 		}
-		begin := max(low, end-stretch)
+		begin := max(low, gaps.Back(end, stretch))
 		rows, err := s.read(ctx, log, topic, begin, end)
 		if errors.Is(err, eventlog.ErrOffsetOutOfRange) { // retention has deleted the rest
 			out.Expired = true

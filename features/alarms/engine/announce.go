@@ -44,7 +44,8 @@ func (t *term) replayEvents(ctx context.Context, visit func(*alarm.Event)) error
 	ranges, err := t.o.Log.Offsets(ctx, t.events)
 	if err == nil {
 		end := ranges[0].High
-		err = t.o.Log.ScanRange(ctx, t.events, 0, max(ranges[0].Start, end-maxRecalled), end, func(r *eventlog.Record) error {
+		from := max(ranges[0].Start, t.o.Log.Gaps(t.events, 0).Back(end, maxRecalled))
+		err = t.o.Log.ScanRange(ctx, t.events, 0, from, end, func(r *eventlog.Record) error {
 			var e alarm.Event
 			if json.Unmarshal(r.Value, &e) == nil {
 				visit(&e)

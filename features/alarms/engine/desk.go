@@ -212,7 +212,7 @@ func answerFrom(t *tracker.Tracker, q *request, now windows.Tick) (r response) {
 		}
 	case opAnnounce:
 		r.Events = t.Announce(&q.Inquiry, now)
-	case opSync:
+	case opSync, opSave:
 	default:
 		err = fmt.Errorf("the node that runs the alarm rules does not know the request %q; check that all nodes run the same version", q.Op)
 	}

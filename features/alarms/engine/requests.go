@@ -138,3 +138,12 @@ func (e *Engine) Sync(ctx context.Context) error {
 	}
 	return err
 }
+
+// Save returns when the engine has committed all that it has judged. It otherwise commits timers only now and then.
+func (e *Engine) Save(ctx context.Context) error {
+	if !e.hasRules() {
+		return nil
+	}
+	_, err := e.ask(ctx, &request{Op: opSave}, requestTimeout)
+	return err
+}

@@ -31,6 +31,7 @@ const (
 	opMute           = "mute"
 	opAnnounce       = "announce"
 	opSync           = "sync"
+	opSave           = "save"
 )
 
 // ownerCall reaches the engine of the node that runs the rules.

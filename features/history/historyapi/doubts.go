@@ -2,8 +2,10 @@ package historyapi
 
 import (
 	"context"
+	"slices"
 
 	"github.com/gemello/gemello/internal/users"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/windows/doubts"
 )
@@ -17,4 +19,15 @@ func (s *Service) DoubtsOf(ctx context.Context, user users.User, source string) 
 	table, err := s.Doubts(ctx, source)
 	table.Concealed = !user.May(users.ReadHub)
 	return table, err
+}
+
+// addDoubts gives a snapshot the doubts about its source.
+func addDoubts(s *history.Snapshot, table doubts.Table, f history.Filter) {
+	s.Doubts = table
+
+	// The only gaps of a log are those of restores. A table knows which rows they concern, and whether those are accepted.
+	if s.LogOnly && len(table.Writers) > 0 {
+		s.Warnings = slices.DeleteFunc(s.Warnings, func(w warning.Coded) bool { return w.Code == history.Gap })
+	}
+	s.Warnings = append(s.Warnings, table.RemarksOn(f.Arrived())...)
 }

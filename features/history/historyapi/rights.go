@@ -80,7 +80,7 @@ func (r permittedReader) Open(ctx context.Context, source string, f history.Filt
 	}
 	s, err = r.service.readerFor(r.user).Open(ctx, source, f)
 	if err == nil {
-		s.Doubts = doubtful
+		addDoubts(s, doubtful, f)
 	}
 	if err == nil && inGroup {
 		young.hideEarlierDevices(s)

@@ -71,6 +71,8 @@ func (v *View) Resume(ctx context.Context, m *manifest.Manifest, suspect bool) (
 	if !slices.Equal(before, next) {
 		r.Gaps = append(r.Gaps, manifest.Gap{From: stored.Through, To: v.Now, Cause: manifest.LogSetBack})
 	}
+	r.Gaps = append(r.Gaps, v.restoresAfter(next[0], stored.Through)...)
+
 	gap := manifest.Gap{From: stored.Through, To: stored.Through + 1, Cause: manifest.LogRetention}
 	for p, have := range v.Ranges {
 		if next[p] >= have.Start {
@@ -84,13 +86,27 @@ func (v *View) Resume(ctx context.Context, m *manifest.Manifest, suspect bool) (
 			first.Time = v.Now
 		}
 		gap.To = max(gap.To, first.Time)
-		r.Lost += have.Start - next[p]
+		r.Lost += v.Gaps(int32(p)).Count(next[p], have.Start)
 		next[p] = have.Start
 	}
 	if r.Lost > 0 {
 		r.Gaps = append(r.Gaps, gap)
 	}
 	return r, nil
+}
+
+// Restores returns the periods whose records the log has lost in restores from exact backups.
+func (v *View) Restores() []manifest.Gap { return v.restoresAfter(0, 0) }
+
+// restoresAfter returns those periods for a history that has reached an offset of partition 0, and a time. If the
+// history has outlasted the hub, it has a part of the period.
+func (v *View) restoresAfter(offset, through int64) (lost []manifest.Gap) {
+	for _, g := range v.Gaps(0) {
+		if from := max(g.BackedUp, through); offset < g.To && from < g.Restored {
+			lost = append(lost, manifest.Gap{From: from, To: g.Restored, Cause: manifest.LogReplaced})
+		}
+	}
+	return lost
 }
 
 // retrace moves a position back to the first records that were not copied, if the log was set back.
@@ -140,7 +156,7 @@ func (v *View) resumeInNewTopic(ctx context.Context, m *manifest.Manifest) (Resu
 	untrimmed := !slices.ContainsFunc(v.Ranges, func(have eventlog.Range) bool { return have.Start != v.Ranges[0].Start })
 	switch {
 	case len(m.Positions) == 0 && len(m.Files) == 0:
-		r.Begin = begin
+		r.Begin, r.Gaps = begin, v.Restores()
 	case len(m.Positions) > 0 && (!m.Sealed || !untrimmed):
 		from := m.Current().Through
 		r.Gaps = []manifest.Gap{{From: from, To: max(begin.Time, from+1), Cause: manifest.LogReplaced}}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/persistence/offsetgap"
 )
 
 // TopicOf returns the topic that has the records of a source.
@@ -47,6 +48,9 @@ func Look(ctx context.Context, log *eventlog.Log, hub, source string, now int64)
 // TopicID returns the topic's ID as a manifest has it.
 func (v *View) TopicID() string { return hex.EncodeToString(v.Topic.ID[:]) }
 
+// Gaps returns the offsets that restores have left out of a partition.
+func (v *View) Gaps(partition int32) offsetgap.List { return v.log.Gaps(v.Topic.Name, partition) }
+
 // Since returns for each partition an offset before which all records are older than a time. The
 // offset is at most the partition's committed end.
 func (v *View) Since(ctx context.Context, ms int64) ([]int64, error) {
@@ -77,6 +81,7 @@ func (v *View) Scan(ctx context.Context, partition int32, from, to int64, column
 // row overwrites all bytes of a row.
 func (v *View) Copy(ctx context.Context, partition int32, from, to int64, trail *eventlog.Trail, visit func(*history.Row) error) error {
 	var row history.Row
+	gaps := v.Gaps(partition)
 	last, markAt := eventlog.Record{Offset: -1}, from
 	err := v.log.SkimRange(ctx, v.Topic, partition, from, to, func(r *eventlog.Record) error {
 		if v.fill(&row, r, history.AllColumns) {
@@ -85,7 +90,7 @@ func (v *View) Copy(ctx context.Context, partition int32, from, to int64, trail 
 			}
 		}
 		if r.Offset >= markAt { // one copy covers minutes, so it needs several marks
-			*trail, markAt = trail.With(eventlog.MarkOf(r)), r.Offset+(to-r.Offset)/4
+			*trail, markAt = trail.With(eventlog.MarkOf(r)), gaps.Forward(r.Offset, gaps.Count(r.Offset, to)/4)
 		}
 		last.Offset, last.Timestamp = r.Offset, r.Timestamp
 		last.Key, last.Value = append(last.Key[:0], r.Key...), append(last.Value[:0], r.Value...)
@@ -109,7 +114,7 @@ type First struct {
 // log has deleted since the view was taken.
 func (v *View) FirstAt(ctx context.Context, partition int32, offset int64) (first First, err error) {
 	for stride, end := int64(2), v.Ranges[partition].Stable; offset < end; stride *= 4 {
-		to := min(offset+stride, end)
+		to := min(v.Gaps(partition).Forward(offset, stride), end)
 		err := v.log.VisitRange(ctx, v.Topic, partition, offset, to, func(r *eventlog.Record) error {
 			first = First{true, r.Offset, r.Timestamp.UnixMilli()}
 			return errFound

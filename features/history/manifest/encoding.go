@@ -21,7 +21,7 @@ type envelope struct {
 	Manifest json.RawMessage `json:"manifest"`
 }
 
-func encode(m *Manifest) ([]byte, error) {
+func Encode(m *Manifest) ([]byte, error) {
 	inner, err := json.Marshal(m)
 	if err != nil {
 		return nil, err

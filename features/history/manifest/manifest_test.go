@@ -26,7 +26,7 @@ func example() *Manifest {
 
 func TestAManifestHasTheDocumentedBytes(t *testing.T) {
 	m := example()
-	data, err := encode(m)
+	data, err := Encode(m)
 	page, readErr := os.ReadFile("../../../docs/internals/formats/history.md")
 	if err := errors.Join(err, readErr); err != nil {
 		t.Fatal(err)
@@ -42,7 +42,7 @@ func TestAManifestHasTheDocumentedBytes(t *testing.T) {
 }
 
 func TestNoChangedBitChangesAManifestUnnoticed(t *testing.T) {
-	data, _ := encode(example())
+	data, _ := Encode(example())
 	for bit := range 8 * len(data) {
 		changed := slices.Clone(data)
 		changed[bit/8] ^= 1 << (bit % 8)
@@ -55,14 +55,14 @@ func TestNoChangedBitChangesAManifestUnnoticed(t *testing.T) {
 	}
 	m := example()
 	m.Files[0].Name = "../../devices/" + m.Files[0].Name
-	data, _ = encode(m)
+	data, _ = Encode(m)
 	if _, err := decode(data); !errors.Is(err, errDamaged) {
 		t.Errorf("a file of another source gives %v", err)
 	}
 }
 
 func FuzzDecode(f *testing.F) {
-	data, _ := encode(example())
+	data, _ := Encode(example())
 	f.Add(data)
 	f.Fuzz(func(t *testing.T, data []byte) {
 		ParseFileName(string(data))
@@ -70,7 +70,7 @@ func FuzzDecode(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if data, err = encode(m); err == nil {
+		if data, err = Encode(m); err == nil {
 			_, err = decode(data)
 		}
 		if err != nil {

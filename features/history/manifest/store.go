@@ -160,7 +160,7 @@ func (s *Store) remember(m *Manifest) {
 
 // Publish writes a manifest under its name. The caller must not change the manifest afterwards.
 func (s *Store) Publish(ctx context.Context, m *Manifest) error {
-	data, err := encode(m)
+	data, err := Encode(m)
 	if err != nil {
 		return err
 	}

@@ -2,6 +2,7 @@ package reader
 
 import (
 	"context"
+	"iter"
 	"math"
 	"slices"
 	"time"
@@ -98,17 +99,22 @@ func (q *query) logBegin(ctx context.Context, partitions []int32, from []int64) 
 	return begin, err
 }
 
+// pieces divides the range into ranges of at most size offsets.
+func (whole logPart) pieces(size int64) iter.Seq2[int64, int64] {
+	return whole.query.view.Gaps(whole.partition).Pieces(whole.from, whole.to, size)
+}
+
 // splitOrdered splits a range whose timestamps ascend. The first record of each piece gives its times.
 func (whole logPart) splitOrdered(ctx context.Context, disorder int64) (parts []history.Part, err error) {
 	filter := whole.query.filter
 	var previous *logPart
-	for from := whole.from; from < whole.to; from += partOffsets {
+	for from, to := range whole.pieces(partOffsets) {
 		first, err := whole.query.view.FirstAt(ctx, whole.partition, from)
 		if err != nil {
 			return nil, err
 		}
 		part := whole
-		part.from, part.to = from, min(from+partOffsets, whole.to)
+		part.from, part.to = from, to
 		part.info = history.PartInfo{MinTime: filter.From, MaxTime: filter.To - 1, Rows: part.to - part.from, InLog: true}
 		// If the log has just deleted the first record, the files have older rows for this part.
 		if first.Found && first.Offset == from {
@@ -125,9 +131,9 @@ func (whole logPart) splitOrdered(ctx context.Context, disorder int64) (parts []
 // splitUnordered splits a range whose producers chose the timestamps. Only reading the records tells
 // their times, and without the times a query would have to keep all of its windows open.
 func (whole logPart) splitUnordered(ctx context.Context) (parts []history.Part, err error) {
-	for from := whole.from; from < whole.to; from += partOffsets {
+	for from, to := range whole.pieces(partOffsets) {
 		part := whole
-		part.from, part.to = from, min(from+partOffsets, whole.to)
+		part.from, part.to = from, to
 		part.info = history.PartInfo{MinTime: math.MaxInt64, MaxTime: math.MinInt64}
 		err := part.rows(ctx, history.Time, func(row *history.Row) error {
 			part.info = history.PartInfo{MinTime: min(part.info.MinTime, row.Time), MaxTime: max(part.info.MaxTime, row.Time), Rows: part.info.Rows + 1}

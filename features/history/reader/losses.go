@@ -80,6 +80,9 @@ func (q *query) losses(ctx context.Context) ([]history.Loss, error) {
 	} else {
 		all = append(all, lossThrough(log.trimmed, reasons.LostFromLog), lossThrough(log.replaced, reasons.LostWithTopic),
 			history.Loss{Arrived: facts.Imported.Span(), Imported: true, Reason: reasons.LostFile})
+		for _, g := range q.restores() {
+			all = append(all, history.Loss{Arrived: windows.BetweenMillis(g.From, g.To), Reason: reasons.LostWithTopic, GoneBy: g.To})
+		}
 		if q.o.Setback != nil {
 			lost := q.o.Setback()
 			all = append(all, history.Loss{Arrived: lost, Reason: reasons.LostToSetback, GoneBy: lost.ToMillis()})

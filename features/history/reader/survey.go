@@ -104,12 +104,14 @@ func (q *query) surveyedLog(ctx context.Context) (pieces []*logPart, err error) 
 // same pieces, and new records change only a few of them. Of a large piece, only the beginning is read.
 func (q *query) appendPieces(pieces []*logPart, partition int32, from, to int64) []*logPart {
 	info := history.PartInfo{MinTime: q.filter.From, MaxTime: q.filter.To - 1, InLog: true}
-	for size := int64(smallestPiece); to > from; {
-		start := max((to-1)/size*size, from)
-		pieces = append(pieces, &logPart{query: q, filter: q.filter, partition: partition, from: start, to: min(to, start+partOffsets), info: info})
-		to = start
-		if to%(size*pieceGrowth) == 0 {
-			size *= pieceGrowth
+	for from, to := range q.view.Gaps(partition).Pieces(from, to, to-from) {
+		for size := int64(smallestPiece); to > from; {
+			start := max((to-1)/size*size, from)
+			pieces = append(pieces, &logPart{query: q, filter: q.filter, partition: partition, from: start, to: min(to, start+partOffsets), info: info})
+			to = start
+			if to%(size*pieceGrowth) == 0 {
+				size *= pieceGrowth
+			}
 		}
 	}
 	return pieces

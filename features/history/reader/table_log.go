@@ -34,7 +34,7 @@ func (q *query) firstOffsets(ctx context.Context) ([]int64, error) {
 		return false
 	}
 	for p, offset := range from {
-		start := max(offset-probed, q.view.Ranges[p].Start)
+		start := max(q.view.Gaps(int32(p)).Back(offset, probed), q.view.Ranges[p].Start)
 		if err := q.view.Scan(ctx, int32(p), start, offset, 0, probe, nil); err != nil {
 			if _, err := q.view.StartAfter(ctx, int32(p), start, err); err != nil {
 				return nil, err
@@ -76,19 +76,30 @@ func (whole logPart) splitTable(ctx context.Context) ([]history.Part, error) {
 			unneeded = nil
 		}
 	}
-	for from := whole.from; from < whole.to; {
-		to, skips := from, unneeded[from/blockOffsets]
-		for to < whole.to && unneeded[to/blockOffsets] == skips {
-			to = min((to/blockOffsets+1)*blockOffsets, whole.to)
+	for from, to := range whole.pieces(whole.to - whole.from) {
+		if err := s.readNeeded(ctx, from, to, unneeded); err != nil {
+			return nil, err
 		}
+	}
+	return s.parts, nil
+}
+
+// readNeeded adds the parts between two offsets, apart from some blocks.
+func (s *survey) readNeeded(ctx context.Context, from, end int64, unneeded map[int64]bool) error {
+	for from < end {
+		to, skips := from, unneeded[from/blockOffsets]
+		for to < end && unneeded[to/blockOffsets] == skips {
+			to = min((to/blockOffsets+1)*blockOffsets, end)
+		}
+
 		if !skips {
 			if err := s.read(ctx, from, to); err != nil {
-				return nil, err
+				return err
 			}
 		}
 		from = to
 	}
-	return s.parts, nil
+	return nil
 }
 
 // read adds the parts between two offsets.

@@ -23,11 +23,26 @@ func (q *query) warnings(begin manifest.Begin) (all []warning.Coded) {
 	} else if begin.Cause != "" && q.filter.From < begin.Time {
 		all = append(all, warning.Coded{Code: history.BeginsLater, Message: q.explainBegin(begin)})
 	}
-	if q.manifest == nil {
-		return all
+	return append(all, q.gapWarnings()...)
+}
+
+// restores returns what the log has lost in restores from exact backups.
+func (q *query) restores() []manifest.Gap {
+	if q.view == nil {
+		return nil
 	}
-	known := manifest.Manifest{Gaps: q.manifest.Gaps}
-	known.AddGaps(q.resumed.Gaps...)
+	return q.view.Restores()
+}
+
+func (q *query) gapWarnings() (all []warning.Coded) {
+	var known manifest.Manifest
+	if q.manifest != nil {
+		known.AddGaps(slices.Concat(q.manifest.Gaps, q.resumed.Gaps)...)
+	} else {
+		known.AddGaps(q.restores()...)
+	}
+
+	measured := q.filter.Measured
 	gaps := slices.DeleteFunc(known.Gaps, func(g manifest.Gap) bool { return g.To < q.filter.From || g.From >= q.filter.To })
 	for i, g := range gaps {
 		message := fmt.Sprintf("records between %s and %s may be missing, because ", text(g.From), text(g.To+999))
@@ -35,6 +50,8 @@ func (q *query) warnings(begin manifest.Begin) (all []warning.Coded) {
 		case i == maxGapWarnings-1 && len(gaps) > maxGapWarnings:
 			message = fmt.Sprintf("the history has %d more gaps between %s and %s", len(gaps)-i, text(g.From), text(gaps[len(gaps)-1].To+999))
 			return append(all, warning.Coded{Code: history.Gap, Message: message})
+		case q.manifest == nil:
+			message += "the hub was restored from an earlier backup"
 		case g.Cause == manifest.LogRetention:
 			message += "the log's retention deleted them before they were copied to the history"
 		case g.Cause == manifest.LogSetBack:

@@ -40,7 +40,7 @@ func (s *session) copyToEnd(ctx context.Context) error {
 		caughtUp, err := s.copyRound(ctx)
 		pause.Wake(s.wakeTidier)
 		current, _ := s.manifests()
-		if waiting, _ := lag(current.Current().Next, ends); caughtUp || err != nil || endsErr == nil && waiting == 0 {
+		if waiting, _ := s.lag(current.Current().Next, ends); caughtUp || err != nil || endsErr == nil && waiting == 0 {
 			return err
 		}
 	}

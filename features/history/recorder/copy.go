@@ -54,17 +54,18 @@ func (s *session) copyIsDue(ctx context.Context) (bool, error) {
 		// The copy finds out whether the topic is gone.
 		return true, ctx.Err()
 	}
-	total, most := lag(next, ends)
+	total, most := s.lag(next, ends)
 	s.metrics.lag.WithLabelValues(s.source).Set(float64(total))
 	threatened := c.retainedBytes > 0 && most*cmp.Or(c.rowBytes, firstRowBytes) >= c.retainedBytes/4
 	return total >= s.roundOffsets() || threatened, nil
 }
 
 // lag returns how many offsets are not copied yet, in all partitions and in the fullest partition.
-func lag(next []int64, ends map[int32]int64) (total, most int64) {
+func (s *session) lag(next []int64, ends map[int32]int64) (total, most int64) {
+	topic := logsource.TopicOf(s.o.Hub, s.source)
 	for p, end := range ends {
 		if int(p) < len(next) {
-			end = max(end-next[p], 0)
+			end = s.o.Log.Gaps(topic, p).Count(next[p], end)
 		}
 		total, most = total+end, max(most, end)
 	}
@@ -188,7 +189,7 @@ func (s *session) read(ctx context.Context, view *logsource.View, position *mani
 		if err == nil {
 			*next = to[p]
 		}
-		offsets += *next - from
+		offsets += view.Gaps(int32(p)).Count(from, *next)
 		if err != nil {
 			s.copier.firstPart = p + 1 // so that no partition starves
 			if errors.Is(err, errBufferFull) {

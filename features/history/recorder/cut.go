@@ -24,7 +24,7 @@ func chooseCut(ctx context.Context, view *logsource.View, from *manifest.Positio
 	count := func(offsets []int64) (n int64) {
 		for p := range offsets {
 			offsets[p] = max(offsets[p], from.Next[p])
-			n += offsets[p] - from.Next[p]
+			n += view.Gaps(int32(p)).Count(from.Next[p], offsets[p])
 		}
 		return n
 	}
@@ -60,7 +60,9 @@ func chooseCut(ctx context.Context, view *logsource.View, from *manifest.Positio
 	// Many records have about the same time, so each partition gives the same share of them.
 	between := cut{offsets: make([]int64, len(low.offsets)), through: low.through}
 	for p, start := range low.offsets {
-		between.offsets[p] = start + min(int64(share(limit)*float64(high.offsets[p]-start))+1, max(high.offsets[p]-start, 0))
+		gaps := view.Gaps(int32(p))
+		waiting := gaps.Count(start, high.offsets[p])
+		between.offsets[p] = gaps.Forward(start, min(int64(share(limit)*float64(waiting))+1, waiting))
 	}
 	return between, nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/features/history/rowfile"
 	"github.com/gemello/gemello/features/history/witness"
+	"github.com/gemello/gemello/internal/commitgate"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
 )
@@ -39,6 +40,8 @@ type Options struct {
 	Log   *eventlog.Log
 	Hub   string // the hub's name
 	Store *manifest.Store
+	// Commits lets a backup hold back the manifests. It may be nil.
+	Commits *commitgate.Gate
 	// Sources returns all sources that have a history, including those that other nodes record. It is
 	// called every few seconds, and from several goroutines.
 	Sources func() []Source

@@ -139,13 +139,18 @@ func (s *session) publish(ctx context.Context, m *manifest.Manifest, parent stri
 	if len(m.Files) > 0 {
 		e.Location = s.o.Store.Files().Locate("")
 	}
-	if err := s.ledger.commit(ctx, e); err != nil {
+
+	err := s.o.Commits.Pass(ctx, func() error {
+		if err := s.ledger.commit(ctx, e); err != nil {
+			return err
+		}
+		s.o.step(ctx, "committed")
+		return s.o.Store.Publish(ctx, m)
+	})
+	if err != nil {
 		return err
 	}
-	s.o.step(ctx, "committed")
-	if err := s.o.Store.Publish(ctx, m); err != nil {
-		return err
-	}
+
 	names, err := s.o.Store.Names(ctx, s.source)
 	if err != nil {
 		return err

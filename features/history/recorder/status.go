@@ -117,10 +117,11 @@ func (r *Recorder) measureLag(ctx context.Context, m *manifest.Manifest, now int
 	}
 	st.Gaps = append(st.Gaps, resumed.Gaps...)
 	next := resumed.Position.Next
+	waiting := func(p int) int64 { return view.Gaps(int32(p)).Count(next[p], view.Ranges[p].Stable) }
 	var fullest int
-	for p, have := range view.Ranges {
-		st.Lag += max(have.Stable-next[p], 0)
-		if have.Stable-next[p] > view.Ranges[fullest].Stable-next[fullest] {
+	for p := range view.Ranges {
+		st.Lag += waiting(p)
+		if waiting(p) > waiting(fullest) {
 			fullest = p
 		}
 	}

@@ -14,6 +14,11 @@ func (f *Follower) Describe(ctx context.Context, list []pipelineapi.Pipeline) {
 	g := f.known.Graph()
 	for i := range list {
 		p := &list[i]
+		for _, gap := range f.doubtsOf(new(f.o.Settings.Course(p.Name))) {
+			p.Remarks = slices.Concat([]string{gap.Text + "; " + doubts.AcceptAdvice(p.Name)}, p.Remarks)
+			p.AwaitsAccept = true
+		}
+
 		stored := g.Pipeline(p.Name)
 		if stored == nil {
 			continue

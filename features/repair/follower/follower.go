@@ -185,5 +185,5 @@ func (f *Follower) Of(ctx context.Context, topic string) (doubts.Table, error) {
 			return doubts.Table{}, err
 		}
 	}
-	return doubts.Table{Topic: topic, Writers: f.current().writers[topic], Now: windows.TickOf(f.o.Now())}, nil
+	return doubts.Table{Topic: topic, Writers: f.current().writers[topic], Remarks: f.remarksOn(topic), Now: windows.TickOf(f.o.Now())}, nil
 }

@@ -63,6 +63,11 @@ func (s *Service) Request(ctx context.Context, name string, wanted pipelineapi.R
 	if err := s.checkPipeline(ctx, name, r.Accept); err != nil {
 		return r, err
 	}
+	if r.Accept {
+		if done, err := s.acceptRestore(ctx, name, &r, by); done || err != nil {
+			return r, err
+		}
+	}
 	if err := s.o.Pipelines.EnsureRepairsTopic(ctx); err != nil {
 		return r, err
 	}

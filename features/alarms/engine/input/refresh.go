@@ -108,7 +108,8 @@ func (s *Source) place(l *lane, r eventlog.Range) {
 	case l.next == Beginning:
 		l.next = r.Start
 	case l.next < r.Start:
-		s.in.o.OnGap(s, Gap{Records: r.Start - l.next, Cause: "the log deleted records before they were read"})
+		lost := s.in.o.Log.Gaps(s.topic, l.number).Count(l.next, r.Start)
+		s.in.o.OnGap(s, Gap{Records: lost, Cause: "the log deleted records before they were read"})
 		l.next = r.Start
 	case l.next > r.High:
 		s.in.o.Log.ReportSetback(eventlog.Setback{Topic: s.topic, Partition: l.number, Was: l.next, Next: r.Stable})

@@ -101,7 +101,7 @@ func (s *Source) Ends() []int64 {
 func (s *Source) Unread() (n int64) {
 	for _, l := range s.lanes {
 		if l.next >= 0 {
-			n += max(0, l.end-l.next)
+			n += s.in.o.Log.Gaps(s.topic, l.number).Count(l.next, l.end)
 		}
 	}
 	return n

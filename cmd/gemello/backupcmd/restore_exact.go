@@ -1,0 +1,255 @@
+package backupcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/gemello/gemello/actors/backup"
+	"github.com/gemello/gemello/actors/partition/devices"
+	"github.com/gemello/gemello/cmd/gemello/cli"
+	"github.com/gemello/gemello/features"
+	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/datadir"
+	"github.com/gemello/gemello/internal/wholefile"
+	"github.com/gemello/gemello/persistence/backupstore"
+	"github.com/gemello/gemello/persistence/disk"
+	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
+)
+
+// spareBytes is the free space that the log needs beyond its files, to open and to take the first records.
+const spareBytes = 256 << 20
+
+// exactRestore is one run of gemello restore with a location.
+type exactRestore struct {
+	*restoreCommand
+	reader *backupstore.Reader
+	backup *backupstore.Backup
+	key    []byte
+
+	restored time.Time
+	work     *devices.RestoredWork // nil in a dry run
+}
+
+func (c *restoreCommand) runExact(ctx context.Context, name string) error {
+	if err := c.checkExactFlags(); err != nil {
+		return err
+	}
+
+	c.bucket.File = c.source.File
+	location, all, err := c.bucket.open(ctx, name)
+	if err != nil {
+		return err
+	}
+	defer location.Files.Close()
+
+	chosen, err := chooseBackup(all, c.at, time.Now())
+	if err != nil {
+		return err
+	}
+	r := &exactRestore{restoreCommand: c, reader: &backupstore.Reader{Location: location, Progress: c.app.Progress.Writer(io.Discard)}}
+
+	err = r.run(ctx, chosen)
+	switch {
+	case errors.Is(err, backupstore.ErrDamaged):
+		return fmt.Errorf("restore: %w; nothing was restored, so find an intact backup with gemello backup verify, and choose it with --at", err)
+	case err != nil:
+		return err
+	}
+	return r.print(name)
+}
+
+func (c *restoreCommand) checkExactFlags() error {
+	usesKafka := c.source.Kafka != nil || slices.ContainsFunc(c.source.Args(), func(arg string) bool { return strings.HasPrefix(arg, "--log.") })
+
+	switch {
+	case usesKafka || c.partitions != 0:
+		return config.Usagef("restore: an exact backup keeps its log and its partitions; restore it as it is, and then move the hub with gemello backup FILE")
+	case c.dir == "" && !c.dryRun:
+		return config.Usagef("restore: specify an empty directory with --data")
+	}
+	return nil
+}
+
+// chooseBackup returns the backup that --at names, or the newest one.
+func chooseBackup(all []backupstore.Summary, at string, now time.Time) (backupstore.Summary, error) {
+	matches := func(backupstore.Summary) bool { return true }
+
+	if number, err := strconv.ParseInt(at, 10, 64); err == nil {
+		matches = func(s backupstore.Summary) bool { return s.Number == number }
+	} else if at != "" {
+		latest, err := cli.ParseTimeFlag("at", at, now)
+		if err != nil {
+			return backupstore.Summary{}, err
+		}
+		matches = func(s backupstore.Summary) bool {
+			// The list shows whole seconds, and such a time must find its backup.
+			created := s.Created
+			if latest.Nanosecond() == 0 {
+				created = created.Truncate(time.Second)
+			}
+			return s.Problem == "" && !created.After(latest)
+		}
+	}
+
+	for _, s := range slices.Backward(all) {
+		if matches(s) {
+			return s, nil
+		}
+	}
+	return backupstore.Summary{}, config.Usagef("restore: no backup matches --at %s; gemello backup list shows their numbers and times", config.QuoteValue(at))
+}
+
+func (r *exactRestore) run(ctx context.Context, chosen backupstore.Summary) (err error) {
+	if r.backup, err = r.reader.Load(ctx, chosen); err != nil {
+		return err
+	}
+	if err := r.findKey(); err != nil {
+		return err
+	}
+	if r.dryRun {
+		damage, err := r.reader.Verify(ctx, r.backup)
+		return errors.Join(err, errors.Join(damage[:min(len(damage), 1)]...))
+	}
+
+	_, err = os.Stat(r.dir)
+	existed := err == nil
+	target := &RestoreTarget{Dir: r.dir}
+	if err := target.Prepare(nil); err != nil {
+		return err
+	}
+
+	// Checking all files first would read a large backup twice. So a failure takes back what was written.
+	if err := r.fill(ctx, target); err != nil {
+		return errors.Join(err, undo(r.dir, existed))
+	}
+	return nil
+}
+
+// findKey finds the hub key, and checks the backup with it.
+func (r *exactRestore) findKey() (err error) {
+	if r.key, err = readKeyFile("restore", r.keyFile); err != nil {
+		return err
+	}
+	if r.key == nil {
+		r.key = r.backup.HubKey
+	}
+	if r.key == nil {
+		return config.Usagef("restore: the backup does not include the hub key; give your copy of the hub's file hub.key with --key-file")
+	}
+
+	err = r.backup.CheckKey(r.key)
+	if err != nil && !errors.Is(err, backupstore.ErrDamaged) {
+		return fmt.Errorf("restore: %w", err)
+	}
+	return err
+}
+
+func (r *exactRestore) fill(ctx context.Context, target *RestoreTarget) error {
+	b := r.backup
+	if free, known := disk.Free(nil, r.dir); known && free < b.Bytes()+spareBytes {
+		return fmt.Errorf("restore: the hub needs %s, but the disk of %s has only %s free; free some space, or choose another directory with --data",
+			disk.Size(b.Bytes()+spareBytes), r.dir, disk.Size(free))
+	}
+
+	if err := r.reader.Extract(ctx, b, r.key, r.dir); err != nil {
+		return err
+	}
+	if err := wholefile.Write(filepath.Join(r.dir, datadir.HubKeyFile), r.key, 0o600); err != nil {
+		return err
+	}
+	if r.rehearse {
+		text := "This hub rehearses a restore. Its sinks, webhooks, bridges and backups are off.\n"
+		if err := wholefile.Write(filepath.Join(r.dir, datadir.RehearsalFile), []byte(text), 0o600); err != nil {
+			return err
+		}
+	}
+
+	r.restored = time.Now()
+	err := target.withOwnLog(ctx, b.Hub, func(server logserver.Server, log *eventlog.Log) (err error) {
+		r.work, err = backup.Resume(ctx, backup.ResumeOptions{
+			Server: server, Log: log, Hub: b.Hub, Partitions: b.Partitions, OwnedTopics: hub.OwnedTopics(features.All(features.Options{}), b.Hub),
+			BackedUp: b.Created, Now: r.restored, Hold: r.hold,
+		})
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("restore: %w", err)
+	}
+	return target.complete()
+}
+
+// undo empties a directory that was empty before the restore, or removes it if it did not exist.
+func undo(dir string, existed bool) error {
+	entries, err := os.ReadDir(dir)
+	for _, e := range entries {
+		if !datadir.MadeByFileSystem(e.Name()) && e.Name() != datadir.RestoringFile {
+			err = errors.Join(err, os.RemoveAll(filepath.Join(dir, e.Name())))
+		}
+	}
+
+	if err == nil {
+		err = os.Remove(filepath.Join(dir, datadir.RestoringFile))
+	}
+	if err == nil && !existed {
+		err = os.Remove(dir)
+	}
+	return err
+}
+
+func (r *exactRestore) print(location string) error {
+	b := r.backup
+	if r.json {
+		return (&cli.AdminFlags{App: r.app}).PrintJSON(struct {
+			Location string `json:"location"`
+			backupstore.Summary
+			Restored  time.Time             `json:"restored,omitzero"`
+			Pending   *devices.RestoredWork `json:"pending,omitempty"`
+			DryRun    bool                  `json:"dryRun"`
+			Rehearsal bool                  `json:"rehearsal"`
+			Outside   []string              `json:"outside,omitempty"`
+		}{location, b.Summary(), r.restored.UTC(), r.work, r.dryRun, r.rehearse, b.Outside})
+	}
+
+	text := fmt.Sprintf("%s: %s\n", location, describe(b.Summary()))
+	if r.dryRun {
+		text += "dry run: the backup can be restored; nothing was written\n"
+	} else {
+		text += r.outcome()
+	}
+	_, err := io.WriteString(r.app.Stdout, text)
+	return err
+}
+
+// outcome says what the restored hub lacks, and how to start it.
+func (r *exactRestore) outcome() string {
+	b := r.backup
+	var text strings.Builder
+	fmt.Fprintf(&text, "the hub lacks what happened from %s to %s; repeat your changes of that time, especially revocations\n", timeText(b.Created), timeText(r.restored))
+	text.WriteString(restoredWorkText(r.work, false))
+
+	if r.rehearse {
+		text.WriteString("this is a rehearsal: sinks, webhooks, bridges and backups are off; give the node other ports than the running hub\n")
+	} else {
+		for _, key := range b.Outside {
+			folder, _, _ := strings.Cut(key, ".")
+			fmt.Fprintf(&text, "the files of %s are now in %s; remove that key from your configuration, or move the files\n", key, filepath.Join(r.dir, folder))
+		}
+	}
+
+	start := "gemello serve --data " + cli.ShellQuote(r.dir)
+	if b.Hub != config.Default().Hub {
+		start += " --hub " + cli.ShellQuote(b.Hub)
+	}
+	fmt.Fprintf(&text, "restored; to start the hub, add your configuration to: %s\n", start)
+	return text.String()
+}

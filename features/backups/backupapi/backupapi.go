@@ -1,0 +1,50 @@
+// Package backupapi has the bodies of the admin routes for exact backups.
+package backupapi
+
+import (
+	"time"
+
+	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/persistence/backupstore"
+)
+
+// Request asks for a backup.
+type Request struct {
+	// Location is an absolute path on the node's machine, or s3://BUCKET/PREFIX. If it is empty, it is backup.location.
+	Location string `json:"location,omitempty"`
+	WithKey  bool   `json:"withKey,omitempty"`
+	// S3 replaces all backup.s3 keys of the node. It may be nil.
+	S3 *config.BackupS3 `json:"s3,omitempty"`
+}
+
+// Result describes a good backup.
+type Result struct {
+	backupstore.Summary
+	Location   string  `json:"location,omitempty"`
+	AddedBytes int64   `json:"addedBytes"` // that the location lacked
+	Seconds    float64 `json:"seconds"`
+	// Warning says what has failed after the backup was complete.
+	Warning string `json:"warning,omitempty"`
+}
+
+// Status describes the backups of a node.
+type Status struct {
+	// Off says why the node can make no exact backup.
+	Off       string `json:"off,omitempty"`
+	Rehearsal bool   `json:"rehearsal,omitempty"`
+
+	// These members are absent without a schedule. Only admins see locations.
+	Location string `json:"location,omitempty"`
+	Every    string `json:"every,omitempty"`
+	Keep     string `json:"keep,omitempty"`
+
+	// Last is the last good backup at any location. It and its age are nil if there is none.
+	Last       *Result  `json:"last,omitempty"`
+	AgeSeconds *float64 `json:"ageSeconds,omitempty"`
+	Running    bool     `json:"running,omitempty"`
+
+	// Failure is the error of the last attempt at backup.location.
+	Failure      string    `json:"failure,omitempty"`
+	FailingSince time.Time `json:"failingSince,omitzero"`
+	Overdue      bool      `json:"overdue,omitempty"`
+}

@@ -1,0 +1,11 @@
+// Package backups makes exact backups of a running node with the embedded log, on request and on a schedule.
+//
+//	feature.go    how the feature plugs into a node
+//	moment.go     which files make up the hub at one moment
+//	take.go       one backup, from the location's checks to the list of files
+//	schedule.go   when the next backup is due
+//	status.go     the age of the last good backup, problems and metrics
+//	routes.go     the admin API
+//
+// Package persistence/backupstore has the format of a location, and package actors/backup prepares the restored log.
+package backups

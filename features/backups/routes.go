@@ -1,0 +1,88 @@
+package backups
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"path/filepath"
+
+	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/features/backups/backupapi"
+	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/users"
+)
+
+// maxBody leaves room for a session token.
+const maxBody = 16 << 10
+
+func (s *service) routes(a *api.Admin) []rest.Route {
+	create := func(_ context.Context, c *rest.Call) error {
+		ctx, cancel := a.Endless(c) // a backup can take hours
+		defer cancel()
+		return s.create(ctx, c)
+	}
+
+	return []rest.Route{
+		{Method: http.MethodGet, Path: "backups", Name: "show_backups", Right: users.ReadHub, Handle: s.show},
+		{Method: http.MethodPost, Path: "backups", Name: "create_backup", Right: users.Administer, Handle: create},
+	}
+}
+
+func (s *service) show(_ context.Context, c *rest.Call) error {
+	st := s.status()
+	if !c.User.May(users.Administer) {
+		st.Location = ""
+		if st.Last != nil {
+			last := *st.Last
+			last.Location, st.Last = "", &last
+		}
+	}
+	return c.Reply(http.StatusOK, rest.Marshal(st))
+}
+
+func (s *service) create(ctx context.Context, c *rest.Call) error {
+	var r backupapi.Request
+	if err := c.Decode(maxBody, &r); err != nil {
+		return err
+	}
+
+	r.Location = cmp.Or(r.Location, s.configured())
+	if problem := s.refusal(r.Location); problem != "" {
+		return fmt.Errorf("%s%.0w", problem, device.ErrArgument)
+	}
+
+	// Whoever has a backup has the hub's data, and with the key, all of its secrets.
+	change := device.SettingChange{Setting: "backups", Action: "backup", Object: r.Location, Audit: c.Audit}
+	if r.WithKey {
+		change.Action = "backup-with-key"
+	}
+	if err := s.p.Actors.SharedSettings().Audit(ctx, change); err != nil {
+		s.p.Logger.Warn("cannot add a backup to the audit trail", "location", r.Location, "err", err) // a full disk must not prevent a backup
+	}
+
+	result, err := s.take(ctx, r, false)
+	if err != nil {
+		return fmt.Errorf("%s%.0w", err.Error(), rest.ErrConflict)
+	}
+	return c.Reply(http.StatusOK, rest.Marshal(result))
+}
+
+// refusal returns why the node does not even try a backup, or "".
+func (s *service) refusal(location string) string {
+	switch off := s.whyOff(); {
+	case s.p.Log.Remote():
+		return off + "; to save its devices and settings, run gemello backup FILE"
+	case off != "":
+		return "the node makes no backups, because " + off
+	case location == "":
+		return "the node has no backup.location; give the location of the backup"
+	case config.IsBucket(location) && !config.IsPlainS3(location):
+		return "the location must be a folder or s3://BUCKET/PREFIX; give the server and the credentials of a bucket in the backup.s3 keys"
+	case !config.IsBucket(location) && !filepath.IsAbs(location):
+		return "the location must be an absolute path on the node's machine, or s3://BUCKET/PREFIX"
+	}
+	return ""
+}

@@ -1,0 +1,192 @@
+package backups
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/features/backups/backupapi"
+	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/datadir"
+	"github.com/gemello/gemello/internal/duration"
+	"github.com/gemello/gemello/internal/wholefile"
+)
+
+// recordFile has the node's [record]. It is in no backup, so a restored hub makes its own backup at once.
+const recordFile = "last-backup.json"
+
+// leastGrace is the least time by which a backup must be late to count as overdue.
+const leastGrace = 5 * time.Minute
+
+// record has the last good backups.
+type record struct {
+	Last *backupapi.Result `json:"last,omitempty"`
+	// AtLocation is the last one at what backup.location was then.
+	AtLocation *backupapi.Result `json:"atLocation,omitempty"`
+}
+
+// loadRecord returns an empty record if the file cannot be read. The next backup then is due at once.
+func loadRecord(data *datadir.Dir) (r record) {
+	text, err := os.ReadFile(data.Join(recordFile))
+	if err != nil || json.Unmarshal(text, &r) != nil {
+		return record{}
+	}
+	return r
+}
+
+// canonical returns one spelling for each location. It does no I/O, because the status must not wait for a disk.
+func canonical(location string) string {
+	if config.IsBucket(location) {
+		return strings.TrimRight(location, "/")
+	}
+	absolute, _ := filepath.Abs(location) // the node has started in its working directory
+	return absolute
+}
+
+// configured returns backup.location, or "" if the node makes no scheduled backups.
+func (s *service) configured() string {
+	if !s.isScheduled() {
+		return ""
+	}
+	return canonical(s.p.Config.Backup.Location)
+}
+
+func (s *service) isConfigured(location string) bool { return canonical(location) == s.configured() }
+
+// noteAttempt records how a backup has ended.
+func (s *service) noteAttempt(location string, result *backupapi.Result, err error) {
+	isConfigured := s.isConfigured(location)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	if isConfigured {
+		if s.failure == nil {
+			s.failing = s.p.Clock.Now()
+		}
+		s.failure = err
+	}
+	if err != nil {
+		return
+	}
+
+	s.record.Last = result
+	if isConfigured {
+		s.record.AtLocation = result
+	}
+
+	text, _ := json.Marshal(s.record) // it has only plain values
+	if err := wholefile.Write(s.p.Data.Join(recordFile), text, 0o600); err != nil {
+		s.p.Logger.Warn("cannot note the time of the backup, so the status shows an earlier one after a restart", "err", err)
+	}
+}
+
+// lastAtLocation returns the time of the last good backup at backup.location, or the zero time.
+func (s *service) lastAtLocation() time.Time {
+	s.mu.Lock()
+	last := s.record.AtLocation
+	s.mu.Unlock()
+
+	if last == nil || !s.isConfigured(last.Location) {
+		return time.Time{}
+	}
+	return last.Created
+}
+
+func (s *service) status() backupapi.Status {
+	st := backupapi.Status{Off: s.whyOff(), Rehearsal: s.p.Rehearsal, Running: len(s.turn) > 0}
+	now := s.p.Clock.Now()
+
+	s.mu.Lock()
+	st.Last = s.record.Last
+	if s.failure != nil {
+		st.Failure, st.FailingSince = s.failure.Error(), s.failing.UTC()
+	}
+	s.mu.Unlock()
+
+	if st.Last != nil {
+		st.AgeSeconds = new(max(now.Sub(st.Last.Created), 0).Seconds())
+	}
+	if !s.isScheduled() {
+		return st
+	}
+
+	b := &s.p.Config.Backup
+	st.Location, st.Every, st.Keep = s.p.Config.Backup.Location, b.Every.String(), b.Keep.String()
+
+	// No backup can be due before the node's start.
+	due := s.lastAtLocation().Add(time.Duration(b.Every))
+	if due.Before(s.started) {
+		due = s.started
+	}
+	st.Overdue = now.Sub(due) > max(time.Duration(b.Every), leastGrace)
+	return st
+}
+
+// components implements [hub.Hooks.Health].
+func (s *service) components() []api.Component {
+	st := s.status()
+	if st.Rehearsal {
+		return []api.Component{{
+			Name: "rehearsal", State: api.Available, Cause: "this hub is a copy from gemello restore --rehearse",
+			Impact: "sinks, webhooks, bridges and backups are off", Next: "stop the node and delete its data directory when you have seen enough",
+		}}
+	}
+	if st.Location == "" {
+		return nil
+	}
+
+	c := api.Component{Name: "backup", State: api.Degraded, Impact: "there is no backup yet, so a lost disk would lose all data"}
+	if st.AgeSeconds != nil {
+		c.Impact = fmt.Sprintf("a lost disk would lose all data since the last good backup, %s ago", duration.Rough(time.Duration(*st.AgeSeconds*float64(time.Second))))
+	}
+
+	switch {
+	case st.Failure != "":
+		c.Since, c.Cause, c.Detail = st.FailingSince, "backups fail; gemello status shows the error", "backups fail: "+st.Failure
+		c.Next = "fix the cause; the node keeps trying, and gemello backup --to with the same location tries at once"
+	case st.Overdue:
+		c.Cause = "a scheduled backup is overdue, because the running backup has not finished"
+		c.Next = "check the speed of backup.location, or raise backup.every"
+	case st.Last != nil && st.Last.Warning != "":
+		c.Cause, c.Detail = "old backups cannot be removed; gemello status shows the error", st.Last.Warning
+		c.Impact, c.Next = "the location keeps growing", "fix the cause; the next backup tries again"
+	default:
+		c.State, c.Impact = api.Available, ""
+	}
+	return []api.Component{c}
+}
+
+// collector reads the status for each scrape.
+type collector struct{ s *service }
+
+func ageMetric() *prometheus.Desc {
+	return prometheus.NewDesc("gemello_backup_age_seconds", "Age of the last good exact backup. Absent if the node has made none.", nil, nil)
+}
+
+func problemMetric() *prometheus.Desc {
+	return prometheus.NewDesc("gemello_backup_problem", "1 if scheduled backups are failing or overdue, by problem. Absent without backup.location.", []string{"problem"}, nil)
+}
+
+func (c collector) Describe(to chan<- *prometheus.Desc) {
+	to <- ageMetric()
+	to <- problemMetric()
+}
+
+func (c collector) Collect(to chan<- prometheus.Metric) {
+	st := c.s.status()
+	if st.AgeSeconds != nil {
+		to <- prometheus.MustNewConstMetric(ageMetric(), prometheus.GaugeValue, *st.AgeSeconds)
+	}
+
+	if st.Location != "" {
+		number := map[bool]float64{true: 1}
+		to <- prometheus.MustNewConstMetric(problemMetric(), prometheus.GaugeValue, number[st.Failure != ""], "failing")
+		to <- prometheus.MustNewConstMetric(problemMetric(), prometheus.GaugeValue, number[st.Overdue], "overdue")
+	}
+}

@@ -1,0 +1,82 @@
+package history
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/gemello/gemello/features/history/manifest"
+	"github.com/gemello/gemello/hub/datadir"
+	"github.com/gemello/gemello/persistence/backupstore"
+	"github.com/gemello/gemello/persistence/destination"
+)
+
+// Exports is what the feature offers to other features. The feature fills it in each time it opens.
+type Exports struct{ keeper *keeper }
+
+// AwaitLocation returns when the history is at its location, which takes a while after a restore.
+func (e *Exports) AwaitLocation(ctx context.Context) error {
+	if e.keeper == nil {
+		return nil
+	}
+
+	select {
+	case <-e.keeper.settled:
+		return nil
+	case <-ctx.Done():
+		return fmt.Errorf("the restored history has not been moved to history.location yet: %w", ctx.Err())
+	}
+}
+
+// BackupFiles returns the files of the history, and keeps them until release is called, which is never nil. The
+// caller must hold [Needs.Commits].
+func (e *Exports) BackupFiles(ctx context.Context) (files []backupstore.Source, release func(), err error) {
+	var pins []*manifest.Pin
+	release = func() {
+		for _, pin := range pins {
+			pin.Release()
+		}
+	}
+
+	k := e.keeper
+	if k == nil {
+		return nil, release, nil
+	}
+
+	for _, source := range k.sources() {
+		pin := k.store.Pin(source.Name)
+		pins = append(pins, pin)
+
+		m, _, err := k.store.Load(ctx, source.Name)
+		if err != nil {
+			return nil, release, err
+		}
+		if m == nil {
+			continue
+		}
+
+		pin.Narrow(m.Files)
+		if files, err = k.appendFiles(files, m); err != nil {
+			return nil, release, err
+		}
+	}
+	return append(files, backupstore.FromMemory(datadir.HistoryDir+"/"+restoredCopyFile, nil)), release, nil
+}
+
+// appendFiles appends a manifest and its files.
+func (k *keeper) appendFiles(files []backupstore.Source, m *manifest.Manifest) ([]backupstore.Source, error) {
+	folder := manifest.Folder(m.Source)
+	for i := range m.Files {
+		// A name is never used twice, so any fixed time shows that the file has not changed.
+		stored := destination.Info{Name: folder + m.Files[i].Name, Size: m.Files[i].Bytes, Modified: time.UnixMilli(m.Files[i].Day)}
+		file := backupstore.FromStore(datadir.HistoryDir+"/"+stored.Name, k.location, stored)
+
+		// The history reports a lost file by itself, also after a restore. That must not end all backups.
+		file.MayVanish = true
+		files = append(files, file)
+	}
+
+	// The next commits remove the manifest's own file.
+	encoded, err := manifest.Encode(m)
+	return append(files, backupstore.FromMemory(datadir.HistoryDir+"/"+folder+m.Name(), encoded)), err
+}

@@ -1,0 +1,67 @@
+package backupstore
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"time"
+
+	"github.com/gemello/gemello/persistence/destination"
+)
+
+// Source is a file that goes into a backup.
+type Source struct {
+	Name string // in the restored data directory, with slashes
+	// Size and Modified tell whether the file has changed since the previous backup. If Modified is zero, it has.
+	Size     int64
+	Modified time.Time
+	// Open returns the content, which must not change while the file is open.
+	Open func(context.Context) (destination.File, error)
+
+	// Secret files are sealed. They must be small.
+	Secret bool
+	// MayVanish leaves the file out if it no longer exists, as an upload that its owner has deleted.
+	MayVanish bool
+}
+
+// FromStore returns the source for a file of a store.
+func FromStore(name string, store destination.Store, f destination.Info) Source {
+	return Source{
+		Name: name, Size: f.Size, Modified: f.Modified,
+		Open: func(ctx context.Context) (destination.File, error) { return store.Open(ctx, f.Name) },
+	}
+}
+
+// FromMemory returns the source for some bytes.
+func FromMemory(name string, content []byte) Source {
+	return Source{
+		Name: name, Size: int64(len(content)),
+		Open: func(context.Context) (destination.File, error) { return memoryFile{bytes.NewReader(content)}, nil },
+	}
+}
+
+type memoryFile struct{ *bytes.Reader }
+
+func (memoryFile) Close() error { return nil }
+
+// copyBytes is the most that one read takes. In a bucket, each read is a request.
+const copyBytes = 4 << 20
+
+// copyFile writes a whole file to w, piece by piece. It calls proceed before each piece.
+func copyFile(w io.Writer, f destination.File, buffer []byte, proceed func() error) error {
+	for at := int64(0); at < f.Size(); {
+		if err := proceed(); err != nil {
+			return err
+		}
+
+		piece := buffer[:min(f.Size()-at, int64(len(buffer)))]
+		if n, err := f.ReadAt(piece, at); n < len(piece) {
+			return err
+		}
+		if _, err := w.Write(piece); err != nil {
+			return err
+		}
+		at += int64(len(piece))
+	}
+	return nil
+}
