@@ -42,6 +42,7 @@ type Options struct {
 	History func(*recorder.Options)                      // changes the options of the history's recorder
 	Alarms  func(*engine.Options)                        // changes the options of the alarm engine
 	Repairs func(*leader.Options)                        // changes the options of the repairs
+	Backup  func()                                       // is called between the pieces of a backup
 	MQTT    func(bus.Broker) bus.Broker                  // replaces the broker that the MQTT server uses
 }
 
@@ -78,6 +79,6 @@ func All(o Options) []hub.Feature {
 		alarms.Feature(&rules, alarms.Needs{SinkProblems: outputs.SinkProblems, RuleWarnings: types.RuleWarnings, Units: types.Units}, o.Alarms),
 		postgres.Feature(),
 		repair.Feature(&repairs, repair.Needs{Types: types.Stored}, o.Repairs),
-		backups.Feature(backups.Needs{Commits: commits, History: &past}),
+		backups.Feature(backups.Needs{Commits: commits, History: &past, Pace: o.Backup}),
 	}
 }

@@ -25,6 +25,9 @@ export type AlarmEvent = components["schemas"]["AlarmEvent"];
 export type AlarmSummary = components["schemas"]["AlarmSummary"];
 export type AlarmTopic = components["schemas"]["AlarmTopic"];
 export type TriedAlarmRule = components["schemas"]["TriedAlarmRule"];
+export type BackupRequest = components["schemas"]["BackupRequest"];
+export type ExactBackup = components["schemas"]["ExactBackup"];
+export type BackupStatus = components["schemas"]["BackupStatus"];
 export type CampaignStatus = components["schemas"]["CampaignStatus"];
 export type CampaignRowStatus = components["schemas"]["CampaignRowStatus"];
 export type CampaignRequest = components["schemas"]["CampaignRequest"];
@@ -656,6 +659,63 @@ export interface components {
             active: number;
             /** @description Gaps in the history, probable mistakes in the rule, and records that the rule skipped. */
             warnings: string[];
+        };
+        BackupRequest: {
+            /** @description An existing folder on the node's machine, as an absolute path, or `s3://BUCKET/PREFIX`. The default is `backup.location`. */
+            location?: string;
+            /** @description Include the hub key. */
+            withKey?: boolean;
+            /** @description Replaces all `backup.s3` keys of the node. */
+            s3?: {
+                endpoint?: string;
+                region?: string;
+                addressing?: string;
+                accessKey?: string;
+                secretKey?: string;
+                sessionToken?: string;
+            };
+        };
+        ExactBackup: {
+            /** @description Orders the backups of a location. */
+            number: number;
+            /**
+             * Format: date-time
+             * @description The backup has all that the hub had acknowledged by this time.
+             */
+            created: string;
+            hub: string;
+            files: number;
+            bytes: number;
+            scheduled: boolean;
+            withKey: boolean;
+            /** @description Only for admins. */
+            location?: string;
+            /** @description The size of the files that the location lacked. */
+            addedBytes: number;
+            /** @description How long the backup took. */
+            seconds: number;
+            /** @description Why old backups could not be removed afterwards. */
+            warning?: string;
+        };
+        BackupStatus: {
+            /** @description Why the node can make no exact backup. */
+            off?: string;
+            /** @description The hub is a copy from `gemello restore --rehearse`. */
+            rehearsal?: boolean;
+            /** @description The value of `backup.location`. Only for admins. */
+            location?: string;
+            /** @description The value of `backup.every`. It is missing without a schedule. */
+            every?: string;
+            keep?: string;
+            last?: components["schemas"]["ExactBackup"];
+            /** @description The age of the last good backup at any location. It is missing if there is none. */
+            ageSeconds?: number;
+            running?: boolean;
+            /** @description The error of the last attempt at `backup.location`. */
+            failure?: string;
+            /** Format: date-time */
+            failingSince?: string;
+            overdue?: boolean;
         };
         /** @enum {unknown} */
         CampaignStatus: "running" | "paused" | "halted" | "completed" | "cancelled";
@@ -2265,7 +2325,7 @@ export interface components {
         };
         /** @description Why a result may be incomplete, or may not be what the user meant. */
         ResultWarning: {
-            /** @description For example `beginsLater` (the range begins before the history does), `gap` (the log deleted records before they were copied), `defaultRange` (`WHERE` may ask for records before the default range), `heldBack` (an open transaction hides rows), `pendingRows` (a repair is due), `outdatedRows` (the input or the query has changed since the rows were computed), `incompleteRows` (some input or rows were lost), `rowVersions` (a window may count twice), `readOtherwise` (a device type reads older messages in another way now), `replacedRows`, `skippedFile`, `unfitValues` or `staleValues`. */
+            /** @description For example `beginsLater` (the range begins before the history does), `gap` (the log deleted records before they were copied), `defaultRange` (`WHERE` may ask for records before the default range), `heldBack` (an open transaction hides rows), `pendingRows` (a repair is due), `outdatedRows` (the input or the query has changed since the rows were computed), `incompleteRows` (some input or rows were lost), `restoredRows` (a restore has affected rows without windows), `rowVersions` (a window may count twice), `readOtherwise` (a device type reads older messages in another way now), `replacedRows`, `skippedFile`, `unfitValues` or `staleValues`. */
             code: string;
             message: string;
         };
@@ -2643,6 +2703,8 @@ export interface components {
             repairs?: components["schemas"]["RepairStatus"];
             /** @description The doubtful windows of the result tables, apart from those that were accepted. */
             doubts?: components["schemas"]["DoubtfulWindows"][];
+            /** @description A restore has put the state of actors in doubt, or rows without windows. `remarks` has the text, and an accept ends the doubt. */
+            awaitsAccept?: boolean;
             /** @description The size of the snapshots that keep the pipeline's state in the log. It is missing while the pipeline needs none. */
             snapshotBytes?: number;
             /** @description The number of records, in all partitions, that retention deleted while the pipeline was suspended or catching up. */
@@ -3162,6 +3224,8 @@ export interface components {
             chain?: string[];
             /** @description The number of ranges of windows that the request has accepted. */
             accepted?: number;
+            /** @description The request has accepted what a restore has done to a pipeline without windows. */
+            acceptedRestore?: boolean;
             totals?: components["schemas"]["ColumnTotal"][];
             /** @enum {string} */
             state: "running" | "done" | "canceled" | "failed";

@@ -13,6 +13,11 @@ log:
   retention: 7d
   retention_bytes: 10GiB
 
+# Uncomment these lines to make a backup every hour. The installation guide shows how to
+# prepare the folder. Keep a copy of /var/lib/gemello/hub.key elsewhere: a restore needs it.
+#backup:
+#  location: /mnt/backups/hub
+
 # Uncomment these lines to use your own TLS certificate instead of a generated one.
 #tls:
 #  cert: /etc/gemello/tls.pem

@@ -302,6 +302,14 @@ groups:
           summary: 'The history of {{ $labels.job }} has damaged or missing files.'
           runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
 
+      - alert: GemelloBackupProblem
+        expr: max by (job, problem) (gemello_backup_problem) == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The scheduled backups of {{ $labels.job }} are {{ $labels.problem }}.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
       - alert: GemelloWebhookFailing
         expr: sum by (job, webhook) (rate(gemello_webhook_post_failures_total[5m])) > 0
         for: 10m

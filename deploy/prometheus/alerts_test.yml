@@ -488,6 +488,24 @@ tests:
       - alertname: GemelloSinkRejecting
         eval_time: 5m
 
+  - name: the disk for backups is full
+    interval: 1m
+    input_series:
+      - series: gemello_backup_problem{job="gemello", instance="a:7081", problem="failing"}
+        values: 1x20
+      - series: gemello_backup_problem{job="gemello", instance="a:7081", problem="overdue"}
+        values: 0x20
+    alert_rule_test:
+      - alertname: GemelloBackupProblem
+        eval_time: 10m
+      - alertname: GemelloBackupProblem
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: gemello, problem: failing}
+            exp_annotations:
+              summary: 'The scheduled backups of gemello are failing.'
+              runbook_url: *runbook
+
   - name: the bucket of the history is down for a while, and has lost a file
     interval: 1m
     input_series:

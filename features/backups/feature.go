@@ -15,11 +15,13 @@ import (
 // scratchDir is the directory in the data directory in which a file waits for its upload.
 const scratchDir = "backup-scratch"
 
-// Needs is what the feature uses of other features. All fields are required.
+// Needs is what the feature uses of other features. All fields but Pace are required.
 type Needs struct {
 	// Commits stops the commits of the history and of file sinks.
 	Commits *commitgate.Gate
 	History History
+	// Pace is called between the pieces of a backup, so that a fault test can slow it down. It may be nil.
+	Pace func()
 }
 
 // History gives a backup the files of the history; see package history.
@@ -53,7 +55,7 @@ func Feature(needs Needs) hub.Feature {
 		if s.isScheduled() {
 			hooks.Run = s.run
 		}
-		return hooks, p.Registerer.Register(collector{s})
+		return hooks, p.Registerer.Register(newCollector(s))
 	}}
 }
 

@@ -8,8 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/features/backups/backupapi"
 	"github.com/gemello/gemello/hub/config"
@@ -160,33 +158,4 @@ func (s *service) components() []api.Component {
 		c.State, c.Impact = api.Available, ""
 	}
 	return []api.Component{c}
-}
-
-// collector reads the status for each scrape.
-type collector struct{ s *service }
-
-func ageMetric() *prometheus.Desc {
-	return prometheus.NewDesc("gemello_backup_age_seconds", "Age of the last good exact backup. Absent if the node has made none.", nil, nil)
-}
-
-func problemMetric() *prometheus.Desc {
-	return prometheus.NewDesc("gemello_backup_problem", "1 if scheduled backups are failing or overdue, by problem. Absent without backup.location.", []string{"problem"}, nil)
-}
-
-func (c collector) Describe(to chan<- *prometheus.Desc) {
-	to <- ageMetric()
-	to <- problemMetric()
-}
-
-func (c collector) Collect(to chan<- prometheus.Metric) {
-	st := c.s.status()
-	if st.AgeSeconds != nil {
-		to <- prometheus.MustNewConstMetric(ageMetric(), prometheus.GaugeValue, *st.AgeSeconds)
-	}
-
-	if st.Location != "" {
-		number := map[bool]float64{true: 1}
-		to <- prometheus.MustNewConstMetric(problemMetric(), prometheus.GaugeValue, number[st.Failure != ""], "failing")
-		to <- prometheus.MustNewConstMetric(problemMetric(), prometheus.GaugeValue, number[st.Overdue], "overdue")
-	}
 }

@@ -158,7 +158,7 @@ func (t *taking) write(ctx context.Context, owner backupstore.Owner) error {
 	}
 
 	added, err := t.location.Write(ctx, backupstore.WriteOptions{
-		Backup: b, Sources: m.files, HubKey: t.p.HubKey, CheckRoom: t.checkRoom, Proceed: t.checkOwnDisk,
+		Backup: b, Sources: m.files, HubKey: t.p.HubKey, CheckRoom: t.checkRoom, Proceed: t.proceed,
 	})
 	t.result = backupapi.Result{Summary: b.Summary(), Location: t.location.Files.Locate(""), AddedBytes: added}
 	return err
@@ -176,7 +176,12 @@ func (t *taking) checkRoom(bytes int64) error {
 	return nil
 }
 
-func (t *taking) checkOwnDisk() error {
+// proceed ends a backup before the node's own disk is full.
+func (t *taking) proceed() error {
+	if t.Pace != nil {
+		t.Pace()
+	}
+
 	if free, known := t.p.DiskFree(); known && free < t.ownFloor {
 		return &disk.FullError{Dir: t.p.Data.Path, Free: free, Need: t.ownFloor, For: "a backup"}
 	}

@@ -266,6 +266,7 @@ const DOUBT_HEADINGS = {
   pendingRows: 'Repair pending',
   outdatedRows: 'Outdated',
   incompleteRows: 'Incomplete',
+  restoredRows: 'In doubt',
 };
 
 /** @param {Result['warnings']} warnings */

@@ -12,6 +12,7 @@ import { alarmSummary } from '../frame/alarms.js';
 import { behind, delayed, hub, silent, unavailable, withoutPaths } from '../frame/hub.js';
 import { runsHub } from '../frame/places.js';
 import { registrationIdOf } from './device-origin.js';
+import { ofBackups } from './overview-backups.js';
 import { isLargeFleet, unconnectedSensors } from './overview-fleet.js';
 import { lag } from './overview-lag.js';
 import { UNFIT, staleValues, unfitDevices } from './overview-values.js';
@@ -172,6 +173,9 @@ function ofRecords({ lastHour, stillLate, stillDead }) {
 export function health(signal, changed) {
   const state = { counts: /** @type {Counts} */ ({}), lag: /** @type {{ devices: number, where: string } | null} */ (null), refusals: /** @type {import('../api').RefusedSignIn[]} */ ([]) };
   poll(async () => { state.refusals = (await get('refusals', { query: { limit: 50, scope: 'cluster' }, signal })).refusals; }, 10_000);
+  /** @type {import('../api').BackupStatus | null} */
+  let backups = null;
+  poll(async () => { if (may('show_backups') && !hub.value.status?.edge) backups = await get('backups', { signal }); }, 30_000);
   poll(async () => { if (!state.lag || !isLargeFleet()) state.lag = await lag(signal); }, 30_000);
   poll(async () => {
     state.counts = { lastHour: await sums('late', RECENT, signal), stillLate: await sums('late', QUIET, signal), stillDead: await sums('dead_letters', QUIET, signal) };
@@ -191,7 +195,7 @@ export function health(signal, changed) {
     const unknown = trouble.value?.words || silent.value;
     /** @type {Finding[]} */
     const list = unknown ? [{ tone: 'bad', fact: 'The hub’s current state is unknown.', more: `${sentence(unknown)} The numbers on this page may be out of date.` }]
-      : [...ofNodes(), ...ofAlarms(), ...ofRefusals(state.refusals), ...ofDevices(state.lag), ...ofRecords(state.counts).filter((f) => f.tone !== 'yet' || runsHub())];
+      : [...ofNodes(), ...ofAlarms(), ...ofRefusals(state.refusals), ...ofDevices(state.lag), ...ofBackups(backups), ...ofRecords(state.counts).filter((f) => f.tone !== 'yet' || runsHub())];
     const [errors, warnings, neutral, good] = ['bad', 'late', 'yet', 'well'].map((tone) => list.filter((f) => f.tone === tone)), problems = errors.length + warnings.length;
     const known = hub.value.health && (alarmSummary.value.value || !may('alarm_summary'));
     return h('section', { class: 'sheet health', 'aria-label': 'Health' },

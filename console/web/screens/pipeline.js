@@ -22,6 +22,9 @@ import { apart } from './pipeline-windows.js';
 import { pipelineRates } from './pipelines-reading.js';
 import { asks, heldAs, heldBy, why } from './pipeline-why.js';
 
+/** @param {import('../api').Pipeline} p */
+const hasRepairs = (p) => p.repairs || p.doubts || p.awaitsAccept;
+
 /** @typedef {import('../api').Pipeline} Pipeline */
 
 /** @param {HTMLElement} page @param {import('../base/address.js').Place} place @param {AbortSignal} signal */
@@ -71,7 +74,7 @@ export async function open(page, place, signal) {
       title(p),
       p && trouble(p),
       state.edited && editor ? editor.parts() : p && figures(p),
-      p && !state.edited && (state.repairForm || p.repairs || p.doubts) && repairs?.(p, state.repairForm),
+      p && !state.edited && (state.repairForm || hasRepairs(p)) && repairs?.(p, state.repairForm),
       p && !(state.edited && editor?.tried) && [
         h('div', { class: 'split' },
           h('div', { class: 'stack' }, windows(), came.rows(p, time.shown, state.chosen)),
@@ -259,7 +262,7 @@ export async function open(page, place, signal) {
     const first = !state.pipeline || state.pipeline.state !== p.state;
     state.pipeline = p;
     state.gone = false;
-    if (p.repairs || p.doubts) loadRepairs();
+    if (hasRepairs(p)) loadRepairs();
     if (hasActors()) loadingActors ??= import('./actors.js').then((m) => { actors = m.pipelinePanel({ name, signal, actors: () => actorsOf(state.pipeline?.query ?? ''), changed: redraw }); }, (e) => { actors = () => problem(e); }).then(redraw);
     time.show({ timed: timed(p.query), onLate: p.repair ? 'repair' : p.onLate, step: state.step });
     if (first) redraw();

@@ -47,21 +47,36 @@ const row = (name, d) =>
     ),
   );
 
+/** @param {string} name of the pipeline @param {Request} request */
+async function accept(name, request) {
+  const agreed = await confirm({
+    title: `Accept the doubtful rows of ${name}?`,
+    words: 'The rows stay as they are, and queries and dashboards no longer warn of them.',
+    action: 'Accept',
+    command: ['pipeline', 'repair', operand(name), '--accept'],
+  });
+  if (agreed) request({ accept: true }, 'Asked to accept the rows');
+}
+
+/** No repair computes the rows of actors, or other rows without windows. @param {string} name @param {Request} request */
+const restoredRows = (name, request) =>
+  h(
+    'div',
+    {},
+    h('p', { class: 'body' }, 'A restore has put rows in doubt that no repair can compute.'),
+    may('repair_pipeline') &&
+      h(
+        'div',
+        { class: 'remedies' },
+        h('button', { type: 'button', click: () => accept(name, request) }, 'Accept rows'),
+      ),
+  );
+
 /** @param {import('../api').Pipeline} pipeline @param {Request} request */
 function buttons({ name, doubts = [], repairs }, request) {
   const words = ['pipeline', 'repair', operand(name)];
   /** @param {string} text @param {() => void} click */
   const button = (text, click) => h('button', { type: 'button', click }, text);
-
-  async function accept() {
-    const agreed = await confirm({
-      title: `Accept the doubtful rows of ${name}?`,
-      words: 'The rows stay as they are, and queries and dashboards no longer warn of them.',
-      action: 'Accept',
-      command: [...words, '--accept'],
-    });
-    if (agreed) request({ accept: true }, 'Asked to accept the rows');
-  }
 
   async function force() {
     const agreed = await confirm({
@@ -86,7 +101,7 @@ function buttons({ name, doubts = [], repairs }, request) {
       button('Dry run', () => request({ dryRun: true }, 'Started the dry run')),
       button('Repair windows', () => request({}, 'Started the repair')),
       needsForce && button('Force repair', force),
-      canAccept && button('Accept rows', accept),
+      canAccept && button('Accept rows', () => accept(name, request)),
     ),
     command(...words),
   ];
@@ -95,7 +110,7 @@ function buttons({ name, doubts = [], repairs }, request) {
 /** @param {import('../api').Pipeline} pipeline @param {Request} request */
 export function doubtfulWindows(pipeline, request) {
   const { name, doubts = [] } = pipeline;
-  if (!doubts.length) return null;
+  if (!doubts.length) return pipeline.awaitsAccept ? restoredRows(name, request) : null;
 
   const headings = ['State', 'Table', 'Device', 'Window ends', 'Reason', 'Next step'];
   const more = doubts.length - MOST_SHOWN;
