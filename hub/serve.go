@@ -96,6 +96,9 @@ func serveOnce(ctx context.Context, o Options) (err error) {
 	if isRehearsal {
 		cfg = cfg.ForRehearsal(data.Join(datadir.HistoryDir))
 	}
+	if err := data.PlaceRestoredFolders(cfg); err != nil {
+		return err
+	}
 
 	env := &Env{
 		Logger: logger, Data: data, Rehearsal: isRehearsal, Pools: &share.Registry{}, Clock: o.Clock, Drain: o.Drain, Adopt: o.Adopt, SyncDelay: o.SyncDelay, Version: o.Version,

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/partition/devices"
+	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -36,7 +37,7 @@ type ResumeOptions struct {
 // A node would recover from the copy as from a crash. But the lost hub has gone on after the backup, and others
 // remember what it gave them. So Resume records that one loss:
 //
-//  1. It aborts the open transactions.
+//  1. It aborts the open transactions, and forgets all producers.
 //  2. It leaves a gap in each topic whose offsets others see; see package offsetgap. The gap has the times of the loss,
 //     from which nodes label rows as incomplete, and tell queries what is missing.
 //  3. It gives the twins new ETags and the events new sequence numbers, and holds back work (exact_devices.go).
@@ -89,7 +90,7 @@ func (r *resumer) leaveGaps(ctx context.Context) error {
 		}
 	}
 
-	if err := r.Server.AbortAll(ctx, r.first); err != nil {
+	if err := r.Server.ForgetProducers(ctx, r.first); err != nil {
 		return err
 	}
 
@@ -124,7 +125,7 @@ func (r *resumer) showsOffsets(topic string) bool {
 	return !isInternal && !eventlog.IsActorState(r.Hub, topic)
 }
 
-// resumeSettings makes step 4, and stores the hold.
+// resumeSettings makes step 4, and stores the hold and an audit record.
 func (r *resumer) resumeSettings(ctx context.Context) error {
 	stored, err := settings.Open(ctx, r.Log, r.topics.Settings)
 	if err != nil {
@@ -138,6 +139,13 @@ func (r *resumer) resumeSettings(ctx context.Context) error {
 	if r.Hold {
 		entries = append(entries, settings.Entry{Key: settings.HeldBelow, Value: strconv.AppendInt(nil, r.first, 10)})
 	}
+
+	audited := device.SettingChange{Setting: "backups", Action: "restore", Object: "backups/" + timeText(r.BackedUp), Audit: device.Audit{Actor: "restore"}}
+	record, err := registry.SettingRecord(r.topics.DeviceLog, audited)
+	if err != nil {
+		return err
+	}
+	r.out.append(ctx, record)
 
 	for _, e := range entries {
 		r.out.add(r.topics.Settings, 0, e.Key, e.Value)

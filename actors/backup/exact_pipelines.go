@@ -1,7 +1,6 @@
 package backup
 
 import (
-	"slices"
 	"time"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
@@ -9,7 +8,6 @@ import (
 	"github.com/gemello/gemello/actors/streams/reach"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/reasons"
 	"github.com/gemello/gemello/windows/rowid"
 )
 
@@ -27,7 +25,7 @@ func resumedPipelines(stored *settings.Settings, backedUp, now time.Time) (entri
 		if reach.HasLabels(queries) {
 			stamps := settings.ParseStamps(stored.Get(settings.PipelineStamps + d.Name))
 			raiseVersions(&stamps, len(queries), now)
-			noteLostWindows(&stamps, d, queries, backedUp, now)
+			reach.NoteLostWindows(&stamps, queries, d.Late, windows.TickOf(backedUp), windows.TickOf(now))
 
 			e, err := stamps.Entry(d.Name)
 			if err != nil {
@@ -36,8 +34,8 @@ func resumedPipelines(stored *settings.Settings, backedUp, now time.Time) (entri
 			entries = append(entries, e)
 		}
 
-		if topics := topicsOf(queries, (*sql.Query).HasActor); len(topics) > 0 {
-			e, err := withGaps(d.Name, stored.Get(settings.PipelineCourse+d.Name), actorsLack(topics, backedUp, now))
+		if gaps := doubtsAboutState(queries, backedUp, now); len(gaps) > 0 {
+			e, err := withGaps(d.Name, stored.Get(settings.PipelineCourse+d.Name), gaps...)
 			if err != nil {
 				return nil, err
 			}
@@ -45,6 +43,23 @@ func resumedPipelines(stored *settings.Settings, backedUp, now time.Time) (entri
 		}
 	}
 	return entries, nil
+}
+
+// doubtsAboutState returns the doubts about the rows without windows that depend on earlier input.
+func doubtsAboutState(queries []*sql.Query, backedUp, now time.Time) (gaps []settings.Gap) {
+	if topics := topicsOf(queries, (*sql.Query).HasActor); len(topics) > 0 {
+		gaps = append(gaps, actorsLack(topics, backedUp, now))
+	}
+
+	// A join, for example, can report that a lost message never came.
+	looksBack := func(q *sql.Query) bool { return q.KeepsState() && !q.FollowsWindow() && !q.HasActor() }
+	if topics := topicsOf(queries, looksBack); len(topics) > 0 {
+		gap := doubt(topics, windows.Since(windows.TickOf(backedUp)),
+			"rows that depend on messages from %s to %s may be wrong, because the hub was restored from a backup", timeText(backedUp), timeText(now))
+		gap.Until = now.Add(reach.LongestLookback(queries).Duration() + lostRowsShownFor).UTC()
+		gaps = append(gaps, gap)
+	}
+	return gaps
 }
 
 // raiseVersions makes the rows of all runs newer than those that a database has kept of the lost hub.
@@ -59,25 +74,4 @@ func raiseVersions(stamps *settings.Stamps, queries int, now time.Time) {
 			run.Queries[i].Version = stamps.Newest
 		}
 	}
-}
-
-// noteLostWindows puts the windows in doubt that were open at some time between the backup and now. Labels would
-// not be enough, because a window whose input is all lost gets no row.
-func noteLostWindows(stamps *settings.Stamps, d *pipelines.Definition, queries []*sql.Query, backedUp, now time.Time) {
-	lost := map[string]windows.Span{}
-	for _, q := range queries {
-		if !q.FollowsWindow() {
-			continue
-		}
-
-		first := windows.TickOf(backedUp)
-		if slices.ContainsFunc(sql.Leaves(q.Parts()), func(leaf *sql.Query) bool { return leaf.Timestamp != nil }) {
-			first -= min(d.Late, d.OutOfOrder) // a window waits that long for its readings
-		}
-
-		last := max(windows.TickOf(now), lastAffectedRow(q, windows.TickOf(now)))
-		lost[q.Into] = lost[q.Into].Join(windows.Between(first, last))
-	}
-
-	addNotes(stamps, lost, reasons.Restored)
 }

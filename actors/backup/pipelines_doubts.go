@@ -29,7 +29,7 @@ func timeText(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 // actorsLack returns the doubt about actors that have missed their input. All their later rows depend on that state.
 func actorsLack(topics []string, backedUp, now time.Time) settings.Gap {
 	return doubt(topics, windows.Since(windows.TickOf(backedUp)),
-		"the state of the actors lacks any messages from %s to %s, because the hub was restored from a backup", timeText(backedUp), timeText(now))
+		"the state of the actors lacks the messages from %s to %s, apart from any that are sent again, because the hub was restored from a backup", timeText(backedUp), timeText(now))
 }
 
 // topicsOf returns the topics that some of the queries write.

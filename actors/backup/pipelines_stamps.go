@@ -106,21 +106,12 @@ func restoredStamps(d *pipelines.Definition, value []byte, at *position, hasRows
 		}
 	}
 
-	addNotes(&stamps, lost, reasons.Restored)
-	addNotes(&stamps, doubled, reasons.CountedTwice)
+	stamps.AddNotes(settings.Note{Cause: reasons.Restored}, lost)
+	stamps.AddNotes(settings.Note{Cause: reasons.CountedTwice}, doubled)
 	stamps.Add(run, 0)
 
 	e, err := stamps.Entry(d.Name)
 	return []settings.Entry{e}, err
-}
-
-// addNotes adds a note for the windows of each topic.
-func addNotes(stamps *settings.Stamps, ends map[string]windows.Span, cause reasons.Code) {
-	for _, topic := range slices.Sorted(maps.Keys(ends)) {
-		if !ends[topic].IsEmpty() {
-			stamps.AddNote(settings.Note{Topic: topic, Ends: ends[topic], Cause: cause})
-		}
-	}
 }
 
 // lostEnds returns the ends of the windows that a restored query's topic lacks, or has only in part. The query had

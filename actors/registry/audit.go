@@ -16,7 +16,8 @@ type settingAudit struct {
 	Object string `json:"object"`
 }
 
-func settingRecord(topic string, c device.SettingChange) (*eventlog.Record, error) {
+// SettingRecord returns the audit record of a change, for the device log.
+func SettingRecord(topic string, c device.SettingChange) (*eventlog.Record, error) {
 	body, err := json.Marshal(settingAudit{c.Action, c.Object})
 	if err != nil {
 		return nil, err
@@ -37,7 +38,7 @@ func (reg *Registry) AuditSettings(ctx context.Context, changes ...device.Settin
 	}
 	done := make(chan error, len(changes))
 	for _, c := range changes {
-		r, err := settingRecord(reg.topics.DeviceLog, c)
+		r, err := SettingRecord(reg.topics.DeviceLog, c)
 		if err != nil {
 			return err
 		}

@@ -21,7 +21,7 @@ func SyncClock(ctx context.Context, log *eventlog.Log, a *eventlog.Appender, dev
 	if !log.Remote() {
 		return nil
 	}
-	r, err := settingRecord(deviceLog, device.SettingChange{
+	r, err := SettingRecord(deviceLog, device.SettingChange{
 		Setting: "nodes", Action: "time", Object: "nodes/" + node, Audit: device.Audit{Actor: "node"},
 	})
 	if err != nil {

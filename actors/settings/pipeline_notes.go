@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -22,6 +23,8 @@ type Note struct {
 	// Ends are those of the windows. If they have no beginning, they begin with the table.
 	Ends  windows.Span `json:"ends"`
 	Cause reasons.Code `json:"cause"`
+	// Obstacle, if it is not empty, is why no repair can complete the windows.
+	Obstacle reasons.Code `json:"obstacle,omitempty"`
 	// Pending says that the hub repairs the windows by itself.
 	Pending bool `json:"pending,omitempty"`
 }
@@ -55,6 +58,15 @@ func (s *Stamps) AddNote(n Note) {
 
 	s.Notes = append(s.Notes, n)
 	s.Notes = s.Notes[max(len(s.Notes)-maxNotes, 0):]
+}
+
+// AddNotes adds a note for the windows of each topic, unless the topic has none.
+func (s *Stamps) AddNotes(n Note, ends map[string]windows.Span) {
+	for _, topic := range slices.Sorted(maps.Keys(ends)) {
+		if n.Topic, n.Ends = topic, ends[topic]; !n.Ends.IsEmpty() {
+			s.AddNote(n)
+		}
+	}
 }
 
 // NotesAfter returns the notes about a topic that are newer than a stamp.

@@ -2,6 +2,7 @@
 //
 //	feature.go    how the feature plugs into a node
 //	moment.go     which files make up the hub at one moment
+//	folders.go    how the files of a folder are listed
 //	take.go       one backup, from the location's checks to the list of files
 //	schedule.go   when the next backup is due
 //	status.go     the age of the last good backup, problems and metrics

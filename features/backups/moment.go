@@ -4,17 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/persistence/backupstore"
-	"github.com/gemello/gemello/persistence/destination"
 )
 
 // momentTimeout bounds how long a backup waits for the history and the file sinks, and holds them back.
@@ -34,10 +30,9 @@ const momentTimeout = 2 * time.Minute
 //
 // The state stores of the cores are left out. They change all the time, and a node rebuilds them from the log.
 type moment struct {
-	at    time.Time // all that was acknowledged before is included
-	files []backupstore.Source
-	// outside has the configuration keys of the included folders that are not at their default places.
-	outside []string
+	at      time.Time // all that was acknowledged before is included
+	files   []backupstore.Source
+	leftOut []string // files that the hub cannot have made, because their names are not valid text
 
 	releases []func()
 }
@@ -94,19 +89,17 @@ func (s *service) captureCommitted(ctx context.Context, m *moment) error {
 	if !isWithin(archive, s.p.Data.Path) {
 		return nil
 	}
-	m.noteOutside("archive.dir", archive, s.p.Data.Join("archive"))
 	isTemporary := func(name string) bool { return strings.HasPrefix(path.Base(name), ".") }
-	return m.addFolder(folder{dir: archive, as: "archive", skips: isTemporary, mayVanish: true})
+	return m.addFolder(folder{dir: archive, as: datadir.ArchiveDir, skips: isTemporary, mayVanish: true})
 }
 
 // captureUploads adds uploads, update images and the checkpoints of Event Hubs consumers.
 func (s *service) captureUploads(m *moment) error {
 	dir := s.p.Config.FilesDir(s.p.Data.Path)
-	m.noteOutside("files.dir", dir, s.p.Data.Join("files"))
 
 	// The other hidden folders have unfinished uploads, leases and locks, whose owners are gone after a restore.
 	isPassing := func(name string) bool { return path.Dir(name) == ".gemello" && path.Base(name) != "blobs" }
-	return m.addFolder(folder{dir: dir, as: "files", skips: isPassing, mayVanish: true})
+	return m.addFolder(folder{dir: dir, as: datadir.FilesDir, skips: isPassing, withTopFolders: true, mayVanish: true})
 }
 
 // captureNodeFiles adds the small files that say which hub and node this is.
@@ -114,97 +107,8 @@ func (s *service) captureNodeFiles(m *moment) error {
 	wanted := []string{datadir.HubIDFile, datadir.NodeNameFile, datadir.TokenFile, datadir.AppliedFile, datadir.RetentionFile, datadir.PkiDir}
 	isOther := func(name string) bool { return path.Dir(name) == "." && !slices.Contains(wanted, name) }
 
+	m.files = append(m.files, backupstore.FromMemory(datadir.UnplacedFile, nil))
+
 	// Renewing a certificate makes a temporary file for a moment.
 	return m.addFolder(folder{dir: s.p.Data.Path, skips: isOther, secret: true, mayVanish: true})
-}
-
-func (m *moment) noteOutside(key, dir, usual string) {
-	if absolute, _ := filepath.Abs(dir); absolute != usual {
-		m.outside = append(m.outside, key)
-	}
-}
-
-// folder describes files that go into a backup.
-type folder struct {
-	dir string
-	as  string // the name in the restored data directory
-	// skips reports whether to leave out a file or folder, by its name within dir. It may be nil.
-	skips             func(name string) bool
-	secret, mayVanish bool
-}
-
-func (m *moment) addFolder(f folder) error {
-	store, tree := destination.NewFolder(destination.FolderOptions{Root: f.dir}), os.DirFS(f.dir)
-
-	err := fs.WalkDir(tree, ".", func(name string, e fs.DirEntry, err error) error {
-		var info fs.FileInfo
-		if err == nil {
-			info, err = e.Info()
-		}
-
-		isSkipped := name != "." && f.skips != nil && f.skips(name) || datadir.MadeByFileSystem(name)
-		switch {
-		case f.mayVanish && errors.Is(err, fs.ErrNotExist):
-			return nil
-		case isSkipped && e.IsDir():
-			return fs.SkipDir
-		case isSkipped:
-			return nil
-		case err != nil:
-			return err
-		case info.Mode()&fs.ModeSymlink != 0:
-			return m.addLink(f, name)
-		case !info.Mode().IsRegular():
-			return nil
-		}
-
-		file := backupstore.FromStore(path.Join(f.as, name), store, destination.Info{Name: name, Size: info.Size(), Modified: info.ModTime()})
-		file.Secret, file.MayVanish = f.secret, f.mayVanish
-		m.files = append(m.files, file)
-		return nil
-	})
-	if err != nil {
-		return fmt.Errorf("cannot list the files in %s: %w", f.dir, err)
-	}
-	return nil
-}
-
-// addLink adds the target of a link among the node's own files, which may be mounted secrets. The hub follows no
-// link out of its other folders.
-func (m *moment) addLink(f folder, name string) error {
-	if !f.secret {
-		return nil
-	}
-
-	target, as := filepath.Join(f.dir, name), path.Join(f.as, name)
-	if info, err := os.Stat(target); err == nil && info.IsDir() {
-		if path.Dir(as) != "." { // a link further down could form a loop
-			return nil
-		}
-		return m.addFolder(folder{dir: target, as: as, secret: true, mayVanish: true})
-	}
-
-	content, err := os.ReadFile(target)
-	file := backupstore.FromMemory(as, content)
-	file.Secret = true
-	m.files = append(m.files, file)
-	return err
-}
-
-// isWithin reports whether a path is a folder, or inside it. It sees through symbolic links.
-func isWithin(name, dir string) bool {
-	rel, err := filepath.Rel(resolved(dir), resolved(name))
-	return err == nil && filepath.IsLocal(rel)
-}
-
-// resolved returns the absolute form of a path, without the links in the part that exists.
-func resolved(name string) string {
-	absolute, _ := filepath.Abs(name)
-	if target, err := filepath.EvalSymlinks(absolute); err == nil {
-		return target
-	}
-	if parent := filepath.Dir(absolute); parent != absolute {
-		return filepath.Join(resolved(parent), filepath.Base(absolute))
-	}
-	return absolute
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"path/filepath"
+	"time"
 
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
@@ -17,6 +18,8 @@ import (
 
 // maxBody leaves room for a session token.
 const maxBody = 16 << 10
+
+const auditTimeout = 2 * time.Second
 
 func (s *service) routes(a *api.Admin) []rest.Route {
 	create := func(_ context.Context, c *rest.Call) error {
@@ -34,13 +37,22 @@ func (s *service) routes(a *api.Admin) []rest.Route {
 func (s *service) show(_ context.Context, c *rest.Call) error {
 	st := s.status()
 	if !c.User.May(users.Administer) {
-		st.Location = ""
-		if st.Last != nil {
-			last := *st.Last
-			last.Location, st.Last = "", &last
-		}
+		conceal(&st)
 	}
 	return c.Reply(http.StatusOK, rest.Marshal(st))
+}
+
+// conceal removes the locations from a status.
+func conceal(st *backupapi.Status) {
+	st.Location = ""
+	if st.Failure != "" {
+		st.Failure = "only admins can see the error"
+	}
+
+	if st.Last != nil {
+		st.Last = new(*st.Last)
+		st.Last.Location, st.Last.Warning = "", ""
+	}
 }
 
 func (s *service) create(ctx context.Context, c *rest.Call) error {
@@ -54,20 +66,30 @@ func (s *service) create(ctx context.Context, c *rest.Call) error {
 		return fmt.Errorf("%s%.0w", problem, device.ErrArgument)
 	}
 
-	// Whoever has a backup has the hub's data, and with the key, all of its secrets.
-	change := device.SettingChange{Setting: "backups", Action: "backup", Object: r.Location, Audit: c.Audit}
-	if r.WithKey {
-		change.Action = "backup-with-key"
-	}
-	if err := s.p.Actors.SharedSettings().Audit(ctx, change); err != nil {
-		s.p.Logger.Warn("cannot add a backup to the audit trail", "location", r.Location, "err", err) // a full disk must not prevent a backup
-	}
+	s.audit(ctx, r, c.Audit)
 
 	result, err := s.take(ctx, r, false)
 	if err != nil {
 		return fmt.Errorf("%s%.0w", err.Error(), rest.ErrConflict)
 	}
 	return c.Reply(http.StatusOK, rest.Marshal(result))
+}
+
+// audit notes a request, because whoever has a backup has the hub's data. A log that takes no records must not
+// prevent the backup, which may be the last chance to save the hub.
+func (s *service) audit(ctx context.Context, r backupapi.Request, by device.Audit) {
+	ctx, cancel := context.WithTimeout(ctx, auditTimeout)
+	defer cancel()
+
+	change := device.SettingChange{Setting: "backups", Action: "backup", Object: "backups", Audit: by}
+	if r.WithKey {
+		change.Action = "backup-with-key"
+	}
+	err := s.p.Actors.SharedSettings().Audit(ctx, change)
+	if err != nil {
+		s.p.Logger.Warn("cannot add a backup to the audit trail", "err", err)
+	}
+	s.p.Logger.Info("backup started", "location", r.Location, "key", r.WithKey, "by", by.Actor)
 }
 
 // refusal returns why the node does not even try a backup, or "".

@@ -115,7 +115,7 @@ func (s *service) status() backupapi.Status {
 	}
 
 	b := &s.p.Config.Backup
-	st.Location, st.Every, st.Keep = s.p.Config.Backup.Location, b.Every.String(), b.Keep.String()
+	st.Location, st.Every, st.Keep = s.configured(), b.Every.String(), b.Keep.String()
 
 	// No backup can be due before the node's start.
 	due := s.lastAtLocation().Add(time.Duration(b.Every))
@@ -144,16 +144,17 @@ func (s *service) components() []api.Component {
 		c.Impact = fmt.Sprintf("a lost disk would lose all data since the last good backup, %s ago", duration.Rough(time.Duration(*st.AgeSeconds*float64(time.Second))))
 	}
 
+	// Only admins may see the errors, which name the location.
 	switch {
 	case st.Failure != "":
-		c.Since, c.Cause, c.Detail = st.FailingSince, "backups fail; gemello status shows the error", "backups fail: "+st.Failure
-		c.Next = "fix the cause; the node keeps trying, and gemello backup --to with the same location tries at once"
+		c.Since, c.Cause = st.FailingSince, "backups fail"
+		c.Next = "fix the error that gemello status shows to admins; the node keeps trying"
 	case st.Overdue:
 		c.Cause = "a scheduled backup is overdue, because the running backup has not finished"
 		c.Next = "check the speed of backup.location, or raise backup.every"
-	case st.Last != nil && st.Last.Warning != "":
-		c.Cause, c.Detail = "old backups cannot be removed; gemello status shows the error", st.Last.Warning
-		c.Impact, c.Next = "the location keeps growing", "fix the cause; the next backup tries again"
+	case st.Last != nil && st.Last.Warning != "" && s.isConfigured(st.Last.Location):
+		c.Cause, c.Impact = "the last backup has left a warning", "the location may keep growing, or the backup may lack files"
+		c.Next = "fix the cause that gemello status shows to admins; the next backup tries again"
 	default:
 		c.State, c.Impact = api.Available, ""
 	}

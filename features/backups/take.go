@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/gemello/gemello/features/backups/backupapi"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/persistence/backupstore"
 	"github.com/gemello/gemello/persistence/destination"
 	"github.com/gemello/gemello/persistence/disk"
@@ -28,7 +30,7 @@ func (s *service) take(ctx context.Context, r backupapi.Request, scheduled bool)
 	began := time.Now()
 	t := &taking{service: s, request: r, scheduled: scheduled}
 	err := t.run(ctx)
-	t.result.Seconds = time.Since(began).Seconds()
+	t.result.Seconds, t.result.Warning = time.Since(began).Seconds(), strings.Join(t.warnings, "; ")
 
 	if ctx.Err() == nil || err == nil {
 		s.noteAttempt(r.Location, &t.result, err)
@@ -46,6 +48,7 @@ type taking struct {
 	keepFree int64 // at the location
 	ownFloor int64 // the free space that must stay on the node's own disk
 	result   backupapi.Result
+	warnings []string
 }
 
 func (t *taking) run(ctx context.Context) error {
@@ -56,6 +59,9 @@ func (t *taking) run(ctx context.Context) error {
 
 	owner, err := t.owner()
 	if err != nil {
+		return err
+	}
+	if err := t.checkEarlierBackups(ctx); err != nil {
 		return err
 	}
 	if err := t.location.Claim(ctx, owner); err != nil {
@@ -69,7 +75,7 @@ func (t *taking) run(ctx context.Context) error {
 
 	// On a full disk, this frees the parts of the failed backup, and applies a shorter backup.keep for the next.
 	if err := t.tidy(ctx); err != nil && ctx.Err() == nil {
-		t.result.Warning = "cannot remove old backups: " + err.Error()
+		t.warnings = append(t.warnings, "cannot remove old backups: "+err.Error())
 	}
 	if err != nil {
 		return fmt.Errorf("%w; free some space, or lower backup.keep", err)
@@ -135,6 +141,24 @@ func checkExists(dir string) error {
 	return nil
 }
 
+// checkEarlierBackups keeps the schedule from beginning anew at a location that has lost its backups. A folder looks
+// like that while its disk is not mounted.
+func (t *taking) checkEarlierBackups(ctx context.Context) error {
+	where := t.request.Location
+	if !t.isConfigured(where) || t.lastAtLocation().IsZero() {
+		return nil
+	}
+
+	switch isUnused, err := t.location.IsUnused(ctx); {
+	case err != nil || !isUnused:
+		return err
+	case t.scheduled:
+		return fmt.Errorf("the earlier backups have disappeared from %s; mount its disk, or to begin anew there, run gemello backup --to %[1]s", where)
+	}
+	t.warnings = append(t.warnings, "the earlier backups had disappeared from "+where+"; check that its disk is mounted")
+	return nil
+}
+
 func (t *taking) owner() (backupstore.Owner, error) {
 	id, err := t.p.Actors.HubID()
 	owner := backupstore.Owner{Hub: t.p.Config.Hub, HubID: id}
@@ -152,7 +176,11 @@ func (t *taking) write(ctx context.Context, owner backupstore.Owner) error {
 		return err
 	}
 
-	b := &backupstore.Backup{Owner: owner, Partitions: t.p.Actors.Partitions(), Created: m.at.UTC(), Scheduled: t.scheduled, Outside: m.outside}
+	if len(m.leftOut) > 0 {
+		t.warnings = append(t.warnings, fmt.Sprintf("the backup lacks %s whose names are not UTF-8, such as %q; rename or remove them", plural.Count(len(m.leftOut), "file"), m.leftOut[0]))
+	}
+
+	b := &backupstore.Backup{Owner: owner, Partitions: t.p.Actors.Partitions(), Created: m.at.UTC(), Scheduled: t.scheduled}
 	if t.request.WithKey || t.p.Config.Backup.WithKey {
 		b.HubKey = t.p.HubKey
 	}

@@ -94,6 +94,8 @@ func (m *Manager) merge(s *definition.Stored, reports []nodeReport, missing, sil
 	switch {
 	case failed != "":
 		out.State, out.Cause = sinkapi.Failed, failed
+	case m.o.AllPaused:
+		out.State, out.Cause = sinkapi.Paused, "this hub rehearses a restore"
 	case s.Paused:
 		out.State = sinkapi.Paused
 	case sum.State == sinks.StateRetrying:

@@ -17,6 +17,7 @@ import (
 	"github.com/gemello/gemello/persistence/destination"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/persistence/offsetgap"
 )
 
 // restoredCopyFile marks the history that an exact backup has put into the data directory.
@@ -24,7 +25,7 @@ import (
 // A restore does not know the configuration, so the node decides at its first start what becomes of that copy:
 //
 //   - If the copy is at history.location, the node uses it.
-//   - If history.location has outlasted the hub, it is newer than the copy, and the node continues it.
+//   - If history.location has outlasted the hub, and has all that the copy has, the node continues it.
 //   - Otherwise the node moves the copy there.
 const restoredCopyFile = ".restored"
 
@@ -80,8 +81,8 @@ func (k *keeper) moveRestoredCopy(ctx context.Context) error {
 		switch {
 		case err != nil:
 		case backedUp == nil:
-		case survivor == nil || survivor.Number < backedUp.Number:
-			err = k.copyHistory(ctx, restored, backedUp)
+		case survivor == nil || k.lacksPartOfBackup(survivor, backedUp):
+			err = k.copyHistory(ctx, restored, replacing(survivor, backedUp))
 		case source.Name == history.Devices:
 			err = k.announceNewer(ctx, survivor, backedUp)
 		}
@@ -97,6 +98,42 @@ func (k *keeper) moveRestoredCopy(ctx context.Context) error {
 		}
 	}
 	return os.RemoveAll(dir)
+}
+
+// lacksPartOfBackup reports whether a surviving history is older than that of the backup, or has been continued by a
+// hub that was restored from an earlier backup. Such a history has passed the offsets of records that it never got.
+func (k *keeper) lacksPartOfBackup(survivor, backedUp *manifest.Manifest) bool {
+	restores := k.restores()
+	isOfOtherBranch := func(g manifest.Gap) bool {
+		isOwn := slices.ContainsFunc(restores, func(own offsetgap.Gap) bool { return own.Restored == g.To })
+		return g.Cause == manifest.LogRestored && !isOwn && g.From < restores[len(restores)-1].BackedUp
+	}
+	return survivor.Number < backedUp.Number || len(restores) > 0 && slices.ContainsFunc(survivor.Gaps, isOfOtherBranch)
+}
+
+// restores returns the restores of this log, the oldest first.
+func (k *keeper) restores() offsetgap.List {
+	return k.p.Log.Gaps(eventlog.NamesOf(k.p.Config.Hub).DeviceLog, 0)
+}
+
+// replacing returns the manifest of the backup as the successor of another, which may be nil.
+func replacing(survivor, backedUp *manifest.Manifest) *manifest.Manifest {
+	if survivor == nil {
+		return backedUp
+	}
+
+	m := backedUp.Clone()
+	m.Number = max(m.Number, survivor.Number) + 1
+	for _, f := range survivor.Files {
+		if !hasFile(backedUp, f.Name) {
+			m.Retire(f)
+		}
+	}
+	return m
+}
+
+func hasFile(m *manifest.Manifest, name string) bool {
+	return slices.ContainsFunc(m.Files, func(f manifest.File) bool { return f.Name == name })
 }
 
 // copyHistory copies the files of a manifest to the location, and then the manifest.
@@ -125,7 +162,7 @@ func (k *keeper) copyHistory(ctx context.Context, from *manifest.Store, m *manif
 // announceNewer starts the repairs for the readings that a surviving history has got after the backup. They may be
 // late or imported, and the restored tables have never seen them.
 func (k *keeper) announceNewer(ctx context.Context, survivor, backedUp *manifest.Manifest) error {
-	gaps := k.p.Log.Gaps(eventlog.NamesOf(k.p.Config.Hub).DeviceLog, 0)
+	gaps := k.restores()
 	if len(gaps) == 0 {
 		return nil
 	}
@@ -134,8 +171,7 @@ func (k *keeper) announceNewer(ctx context.Context, survivor, backedUp *manifest
 	var spans []recorder.DeviceSpan
 	for i := range survivor.Files {
 		f := &survivor.Files[i]
-		isKnown := slices.ContainsFunc(backedUp.Files, func(old manifest.File) bool { return old.Name == f.Name })
-		if !isKnown && max(f.MaxTime, f.Imported) >= lost.BackedUp {
+		if !hasFile(backedUp, f.Name) && max(f.MaxTime, f.Imported) >= lost.BackedUp {
 			spans = append(spans, recorder.DeviceSpan{Span: f.Measured.Span()})
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/gemello/gemello/internal/textfile"
 )
@@ -17,10 +18,13 @@ func ParseHubKey(b []byte) ([]byte, error) {
 	if len(b) == HubKeyBytes {
 		return b, nil
 	}
+	if len(b) == HubKeyBytes+1 && b[HubKeyBytes] == '\n' && !utf8.Valid(b) { // an editor has ended the raw key with a newline
+		return b[:HubKeyBytes], nil
+	}
 	if decoded, err := textfile.Decode(b, nil); err == nil {
 		b = decoded
 	}
-	text := strings.TrimSpace(string(b))
+	text := strings.Join(strings.Fields(string(b)), "") // xxd wraps its lines
 	if key, err := hex.DecodeString(text); err == nil && len(key) == HubKeyBytes {
 		return key, nil
 	}

@@ -39,6 +39,9 @@ const (
 	// AppliedFile and RetentionFile say which configuration the node has given to the hub.
 	AppliedFile   = "applied.json"
 	RetentionFile = "retention"
+	// FilesDir and ArchiveDir are the default places of uploads, and of the files of sinks.
+	FilesDir   = "files"
+	ArchiveDir = "archive"
 	// LogDir has the embedded log.
 	LogDir = "log"
 )

@@ -44,8 +44,6 @@ type Backup struct {
 	Created time.Time `json:"created"`
 	// Scheduled is false if somebody has asked for the backup. No schedule removes such a backup.
 	Scheduled bool `json:"scheduled,omitempty"`
-	// Outside has the configuration keys of the folders that were outside the data directory.
-	Outside []string `json:"outside,omitempty"`
 
 	// HubKey is nil unless the backup includes the key. KeyID identifies the key in any case.
 	HubKey []byte `json:"hubKey,omitempty"`
@@ -60,7 +58,7 @@ type Backup struct {
 
 // File is a file of the restored data directory.
 type File struct {
-	Name     string `json:"name"`     // with slashes
+	Name     string `json:"name"`     // with slashes; that of a folder ends with one
 	Modified int64  `json:"modified"` // in Unix nanoseconds
 	// Size and Sum describe the object, which is the sealed content if Sealed is set.
 	Size   int64  `json:"size"`

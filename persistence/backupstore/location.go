@@ -105,16 +105,16 @@ func (l Location) readSmall(ctx context.Context, name string) ([]byte, error) {
 	return content, nil
 }
 
-// objects returns the sizes of the stored objects, by name.
-func (l Location) objects(ctx context.Context) (map[string]int64, error) {
+// objects returns the stored objects by name.
+func (l Location) objects(ctx context.Context) (map[string]destination.Info, error) {
 	listed, err := l.Files.List(ctx, objectsFolder)
-	sizes := make(map[string]int64, len(listed))
+	all := make(map[string]destination.Info, len(listed))
 	for _, f := range listed {
 		if objectName.MatchString(f.Name) {
-			sizes[f.Name] = f.Size
+			all[f.Name] = f
 		}
 	}
-	return sizes, err
+	return all, err
 }
 
 // Claim makes a hub the owner of the location, and shows that it can write there. A restored hub takes over from
@@ -128,13 +128,19 @@ func (l Location) Claim(ctx context.Context, hub Owner) error {
 	switch where := l.Files.Locate(""); {
 	case owner == nil:
 	case owner.HubID != hub.HubID:
-		return fmt.Errorf("%s has the backups of another hub (%.64s, with the ID %.64s); give each hub its own location", where, owner.Hub, owner.HubID)
+		return fmt.Errorf("%s has the backups of another hub (%.64s, with the ID %.64s); give each hub its own location, or if this hub is new by mistake, check its data directory, or restore the other hub", where, owner.Hub, owner.HubID)
 	case owner.Restored.After(hub.Restored):
 		return fmt.Errorf("%s now belongs to a copy of this hub that was restored at %s; stop one of the two, and if you keep this one, delete the file %s there",
 			where, owner.Restored.UTC().Format(time.RFC3339), ownerFile)
 	}
 
 	return l.Files.Put(ctx, ownerFile, "application/json", func(w io.Writer) error { return json.NewEncoder(w).Encode(hub) })
+}
+
+// IsUnused reports whether no hub has claimed the location.
+func (l Location) IsUnused(ctx context.Context) (bool, error) {
+	owner, err := l.owner(ctx)
+	return owner == nil, err
 }
 
 // owner returns nil if the location has none.

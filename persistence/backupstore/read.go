@@ -12,6 +12,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/gemello/gemello/device/credential"
@@ -88,7 +89,7 @@ func (r *Reader) Extract(ctx context.Context, b *Backup, hubKey []byte, dir stri
 	folders := map[string]bool{}
 	for i := range b.Files {
 		f := &b.Files[i]
-		name := filepath.FromSlash(f.Name)
+		name := filepath.Clean(filepath.FromSlash(f.Name))
 		if err := r.extract(ctx, f, sealer, filepath.Join(dir, name)); err != nil {
 			return err
 		}
@@ -108,6 +109,9 @@ func (r *Reader) Extract(ctx context.Context, b *Backup, hubKey []byte, dir stri
 }
 
 func (r *Reader) extract(ctx context.Context, f *File, sealer *credential.Sealer, path string) error {
+	if strings.HasSuffix(f.Name, "/") {
+		return os.MkdirAll(path, 0o700)
+	}
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}

@@ -11,7 +11,7 @@ import (
 
 // Source is a file that goes into a backup.
 type Source struct {
-	Name string // in the restored data directory, with slashes
+	Name string // in the restored data directory, with slashes; that of a folder ends with one
 	// Size and Modified tell whether the file has changed since the previous backup. If Modified is zero, it has.
 	Size     int64
 	Modified time.Time

@@ -9,6 +9,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"io/fs"
 	"slices"
@@ -21,6 +22,9 @@ import (
 // coarsestClock is the largest step of a file system's modification times. A file can change again within that step
 // without getting another time.
 const coarsestClock = 2 * time.Second
+
+// checkedWithin is the number of backups within which each object is read once. With hourly backups, that is a week.
+const checkedWithin = 7 * 24
 
 // WriteOptions say what [Location.Write] stores. All fields are required.
 type WriteOptions struct {
@@ -70,9 +74,10 @@ type writer struct {
 	sealer *credential.Sealer
 	buffer []byte
 
-	stored map[string]int64 // the sizes of the objects
-	known  map[string]File  // the files of the previous backup whose modification times can be trusted
-	added  int64
+	stored  map[string]destination.Info // the objects
+	doubted map[string]bool             // those that must be read before they are reused
+	known   map[string]File             // the files of the previous backup whose modification times can be trusted
+	added   int64
 }
 
 // begin finds out what the location has.
@@ -92,6 +97,9 @@ func (w *writer) begin(ctx context.Context) (err error) {
 		return err
 	}
 	w.Backup.Version, w.Backup.Number, w.Backup.KeyID = formatVersion, highest+1, sign(w.HubKey, nil)
+	if err := w.doubt(ctx); err != nil {
+		return err
+	}
 
 	w.known = map[string]File{}
 	if previous == nil || previous.CheckKey(w.HubKey) != nil {
@@ -107,22 +115,53 @@ func (w *writer) begin(ctx context.Context) (err error) {
 
 // has reports whether the location has the object of a file.
 func (w *writer) has(f *File) bool {
-	size, found := w.stored[f.object()]
-	return found && size == f.Size
+	object, found := w.stored[f.object()]
+	return found && object.Size == f.Size
+}
+
+// doubt chooses the objects that this backup checks: those that have changed since the previous backup, and a share
+// of the others, against decay. Otherwise one bad object would spoil all later backups.
+func (w *writer) doubt(ctx context.Context) error {
+	lists, err := w.Files.List(ctx, listsFolder)
+	var previous time.Time // by the location's clock
+	if len(lists) > 0 {
+		previous = lists[len(lists)-1].Modified
+	}
+
+	w.doubted = map[string]bool{}
+	for name, object := range w.stored {
+		hasTurn := int64(crc32.ChecksumIEEE([]byte(name)))%checkedWithin == w.Backup.Number%checkedWithin
+		w.doubted[name] = hasTurn || object.Modified.After(previous)
+	}
+	return err
+}
+
+// canReuse is like has, but reads an object that is in doubt.
+func (w *writer) canReuse(ctx context.Context, f *File) bool {
+	if name := f.object(); w.has(f) && w.doubted[name] {
+		w.doubted[name] = false
+
+		// After any error, storing the object again does no harm.
+		reader := Reader{Location: w.Location, Progress: io.Discard, buffer: w.buffer}
+		if reader.read(ctx, f, io.Discard) != nil {
+			delete(w.stored, name)
+		}
+	}
+	return w.has(f)
 }
 
 // unchanged returns the file of the previous backup that a source still is. That saves reading the whole hub each hour.
 func (w *writer) unchanged(s *Source) (File, bool) {
 	f, found := w.known[s.Name]
 	isSame := found && f.Modified == s.Modified.UnixNano() && (f.Size == s.Size || f.Sealed)
-	return f, isSame && w.has(&f)
+	return f, isSame
 }
 
 // leastToAdd returns the size of the sources that the location certainly lacks.
 func (w *writer) leastToAdd() (total int64) {
 	sizes := map[int64]bool{}
-	for _, size := range w.stored {
-		sizes[size] = true
+	for _, object := range w.stored {
+		sizes[object.Size] = true
 	}
 
 	for i := range w.Sources {
@@ -135,7 +174,7 @@ func (w *writer) leastToAdd() (total int64) {
 
 // store makes sure that the location has the object for a source.
 func (w *writer) store(ctx context.Context, s *Source) (File, error) {
-	if f, ok := w.unchanged(s); ok {
+	if f, ok := w.unchanged(s); ok && w.canReuse(ctx, &f) {
 		return f, nil
 	}
 
@@ -149,7 +188,7 @@ func (w *writer) store(ctx context.Context, s *Source) (File, error) {
 	if !s.Modified.IsZero() {
 		f.Modified = s.Modified.UnixNano()
 	}
-	if f.Sum, err = w.copy(ctx, io.Discard, content); err != nil || w.has(&f) {
+	if f.Sum, err = w.copy(ctx, io.Discard, content); err != nil || w.canReuse(ctx, &f) {
 		return f, err
 	}
 
@@ -161,7 +200,7 @@ func (w *writer) store(ctx context.Context, s *Source) (File, error) {
 		return err
 	})
 	if err == nil {
-		w.stored[f.object()] = f.Size
+		w.stored[f.object()] = destination.Info{Size: f.Size}
 		w.added += f.Size
 	}
 	return f, err

@@ -79,7 +79,7 @@ func (l *Log) addRecords(ctx context.Context, by map[string]*Extent) error {
 		}
 		listed.Each(func(o kadm.ListedOffset) {
 			if e := by[o.Topic]; e != nil && o.Err == nil { // else deleted meanwhile
-				e.Records += bound.sign * o.Offset
+				e.Records += bound.sign * l.Gaps(o.Topic, o.Partition).Count(0, o.Offset)
 			}
 		})
 	}

@@ -57,8 +57,6 @@ type Snapshot struct {
 	Parts []Part
 	// Warnings say which parts of the requested range the snapshot does not cover.
 	Warnings []warning.Coded
-	// LogOnly says that no files of a history are read.
-	LogOnly bool
 	// Findings returns the warnings about the rows that the scans have read. It may be nil.
 	Findings func() []warning.Coded
 	// Imports describes the imports of the rows. The caller must not change it.

@@ -17,9 +17,9 @@ func (s *server) Begin(ctx context.Context, topic string, partition int32, at in
 
 func (s *server) Checkpoint() (dir string, remove func() error, err error) { return s.log.Checkpoint() }
 
-func (s *server) AbortAll(ctx context.Context, firstProducer int64) error {
-	if err := s.log.AbortAll(ctx, firstProducer); err != nil {
-		return fmt.Errorf("cannot abort the open transactions: %w", err)
+func (s *server) ForgetProducers(ctx context.Context, firstProducer int64) error {
+	if err := s.log.ForgetProducers(ctx, firstProducer); err != nil {
+		return fmt.Errorf("cannot end the transactions of the backup: %w", err)
 	}
 	return nil
 }

@@ -82,10 +82,10 @@ type Server interface {
 	// ones can write nothing any more, and what they left open is aborted.
 	NewOwner(ctx context.Context, txnID string, timeout time.Duration) (id int64, epoch int16, err error)
 
-	// Checkpoint makes a copy of the log for an exact backup, and AbortAll and Skip prepare a restored copy for new
+	// Checkpoint makes a copy of the log for an exact backup, and ForgetProducers and Skip prepare a restored copy for new
 	// records. Gaps returns the offsets that Skip has left out. See storage.
 	Checkpoint() (dir string, remove func() error, err error)
-	AbortAll(ctx context.Context, firstProducer int64) error
+	ForgetProducers(ctx context.Context, firstProducer int64) error
 	Skip(ctx context.Context, topic string, partition int32, gap offsetgap.Gap) error
 	Gaps(topic string, partition int32) offsetgap.List
 }

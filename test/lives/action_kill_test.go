@@ -48,6 +48,11 @@ func (d *dice) node() int {
 
 func (a kill) do(l *life) {
 	l.endTrouble()
+	a.interrupt(l)
+}
+
+// interrupt kills the node in whatever trouble it is.
+func (a kill) interrupt(l *life) {
 	n := l.node(a.Node)
 	published := l.publishInBackground(n, a.Sending)
 	if p, exists := l.model.Pipelines[a.Closing]; exists {

@@ -67,6 +67,8 @@ func actionKinds() []actionKind {
 		{"delete-sink", 1, deleteSink{}},
 		{"backup", 1, backUp{}},
 		{"restore", 3, restore{}},
+		{"exact-backup", 3, exactBackup{}},
+		{"exact-restore", 4, exactRestore{}},
 
 		// The machines.
 		{"kill", 8, kill{}},

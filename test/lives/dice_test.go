@@ -67,7 +67,7 @@ func (d *dice) opening() (actions []action) {
 	actions = append(actions, routine{Rounds: 2, Every: d.between(2*time.Hour, 30*time.Hour)})
 
 	// A restore affects a hub for good, so some lives have one early.
-	return append(actions, d.sometimes(4, restore{})...)
+	return append(actions, d.sometimes(3, oneOf[action](d, restore{}, exactRestore{}))...)
 }
 
 // mix returns the kinds of actions of one life, each as often as its weight says. A life leaves out many

@@ -32,9 +32,6 @@ func knownFaults() []knownFault {
 		{"twins-have-no-past", twinsHaveNoPast},
 		{"history-delete-freezes-all-sites", historyDeleteFreezesAllSites},
 
-		// A backup is not exact.
-		{"backup-has-old-alarm-timers", backupHasOldAlarmTimers},
-
 		// Warnings that nobody can act on.
 		{"silence-is-a-remark", counterRemark("because of a gap")},
 		{"counter-restart-is-a-remark", counterRemark("counted as a restart from zero")},
@@ -85,7 +82,7 @@ func (p wrongRow) beganEarlier() bool {
 
 // neededRepair reports whether the running pipeline alone may have left the row wrong.
 func (p wrongRow) neededRepair() bool {
-	return p.hasChanged() || p.beganEarlier() || len(p.Events(model.Recreated, model.Restored, model.InputLost)) > 0
+	return p.hasChanged() || p.beganEarlier() || len(p.Events(model.Recreated, model.Restored, model.Resumed, model.InputLost)) > 0
 }
 
 // mayBePending reports whether the repair of a change may not have run by a time.

@@ -36,9 +36,11 @@ type life struct {
 
 	fleet   fleet
 	backup  *savedBackup
+	exact   exactBackups
 	webhook *webhook
 
-	rests []time.Time // when each rest began
+	rests    []time.Time // when each rest began
+	lastKill time.Time
 
 	// settledUntil is the time before which every reading has reached the history.
 	settledUntil time.Time
@@ -114,6 +116,7 @@ func (l *life) begin() {
 	l.born = time.Now()
 	l.model = model.New(l.Retention, l.Keep)
 	l.fleet = newFleet()
+	l.exact.copying = make(chan struct{}, 1)
 
 	l.net = memnet.New()
 	l.outside = l.net.Host(outsideIP)

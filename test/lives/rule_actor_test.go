@@ -26,10 +26,14 @@ func (l *life) checkActor() {
 		rows = append(rows, row)
 	}
 
+	l.checkActorAdmitsLoss()
+
 	for _, device := range l.deviceIDs() {
 		since := l.sinceBoth(device, l.model.Actor)
 		own := slices.DeleteFunc(slices.Clone(rows), func(r actorsim.Row) bool { return r.Owner != device || int64(r.Now) < since.UnixMilli() })
-		messages := l.messagesOf(device, since)
+
+		// The state is from a backup, so the messages after that backup are what a restore has taken.
+		messages := slices.DeleteFunc(l.messagesOf(device, since), func(r model.Reading) bool { return r.AfterBackup })
 
 		if restored, ok := l.model.Last(model.Restored); ok && restored.At.After(since) {
 			l.checkRestoredActor(device, messages, own, restored)
@@ -46,6 +50,20 @@ func (l *life) checkActor() {
 	}
 }
 
+// checkActorAdmitsLoss checks that the actor's table warns if, and only if, a restore has made the actor miss some time.
+func (l *life) checkActorAdmitsLoss() {
+	hasMissed := slices.ContainsFunc(l.model.Events, func(e model.Event) bool {
+		return (e.Kind == model.Restored || e.Kind == model.Resumed) && e.At.After(l.model.Actor)
+	})
+
+	var answer struct{ Warnings []warning }
+	l.query("SELECT COUNT(*) AS n FROM "+actorName, l.wholeLife(), &answer)
+	warns := slices.ContainsFunc(answer.Warnings, func(w warning) bool { return w.Code == "restoredRows" })
+	if warns != hasMissed {
+		l.find(finding{Rule: honest, Table: actorName, Text: fmt.Sprintf("a restore has affected the actor: %v, but its query warns with %v", hasMissed, answer.Warnings)})
+	}
+}
+
 // checkRestoredActor checks only the newest count, because a restore has taken the earlier rows.
 func (l *life) checkRestoredActor(device string, messages []model.Reading, rows []actorsim.Row, restored model.Event) {
 	if len(messages) == 0 || messages[len(messages)-1].Delivered.Before(restored.At) {
@@ -57,9 +75,7 @@ func (l *life) checkRestoredActor(device string, messages []model.Reading, rows 
 		count = max(count, r.N)
 	}
 
-	// The state is from the backup, so the messages after the backup are what the restore has taken.
-	want := len(slices.DeleteFunc(messages, func(r model.Reading) bool { return r.AfterBackup }))
-	if count != want {
+	if want := len(messages); count != want {
 		l.find(finding{Rule: whole, Table: actorName, Text: fmt.Sprintf("the restored actor of %s has counted %d messages instead of %d", device, count, want)})
 	}
 }

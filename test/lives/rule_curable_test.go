@@ -39,10 +39,10 @@ func (l *life) acceptTheRest(left []doubt) {
 		return
 	}
 
+	accepted := time.Now() // an accept leaves out the windows that have not ended
 	for _, name := range l.pipelineNames() {
 		accept{Name: name}.do(l)
 	}
-	accepted := time.Now()
 
 	for _, d := range l.restAndCheck() {
 		if isOfRow(d) && d.row.Window.To.Before(accepted) {

@@ -34,7 +34,7 @@ func (l *life) checkEvents() {
 	recent, earlier := map[string]int{}, map[string]int{}
 	for _, r := range l.model.Readings {
 		switch {
-		case r.Import != "":
+		case r.Import != "", r.AfterBackup:
 		case r.Delivered.After(since):
 			recent[r.ID]++
 		default:

@@ -15,7 +15,8 @@ import (
 func (l *life) checkQuiet() {
 	_, wasRestored := l.model.Last(model.Restored)
 	_, wasErased := l.model.Last(model.Erased)
-	if !l.isFaultless() || wasRestored || wasErased {
+	_, wasResumed := l.model.Last(model.Resumed)
+	if hasLoss := wasRestored || wasResumed || wasErased; hasLoss || !l.isFaultless() {
 		return
 	}
 	complain := func(subject, place, text string) {

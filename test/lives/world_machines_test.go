@@ -52,6 +52,7 @@ func (p *process) shutDown() {
 // cuts the process off. It then lets the process stop in its own way, and puts the copy back.
 func (l *life) kill(p *process) {
 	synctest.Wait()
+	l.lastKill = time.Now()
 	copied := p.dir + ".killed"
 	l.copyDir(p.dir, copied)
 	p.host.Kill()
@@ -154,7 +155,9 @@ func (l *life) startNode(n *node) {
 			}
 		},
 	}
-	o.Features = features.All(l.plantFault(&o))
+	adapted := l.plantFault(&o)
+	adapted.Backup = l.paceBackup
+	o.Features = features.All(adapted)
 
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan struct{})

@@ -56,6 +56,9 @@ func (d Doubt) Advice() string {
 		plain := Doubt{State: d.State, Pipeline: d.Pipeline}
 		return "run '" + plain.Command() + "' with --force to write them anyway, or with --accept to keep them"
 	case Accept:
+		if d.Obstacle.Code == reasons.LostToRestore {
+			return "if the devices upload them again, a repair counts them; then run '" + d.Command() + "'"
+		}
 		return "to keep them as they are, run '" + d.Command() + "'"
 	case Repair:
 	}

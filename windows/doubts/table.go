@@ -14,7 +14,7 @@ const QuietFor = windows.Minute
 type Table struct {
 	Topic   string
 	Writers []Writer
-	// Remarks are about the rows of pipelines without windows, which no repair can compute.
+	// Remarks are about rows without windows, which no repair can compute.
 	Remarks []Remark
 	// Now is the time of the read.
 	Now windows.Tick
@@ -22,11 +22,13 @@ type Table struct {
 	Concealed bool
 }
 
-// Remark says what is wrong with the rows that a pipeline has written in some time.
+// Remark says what is wrong with the rows that were written in some time.
 type Remark struct {
+	Code    string // of the warning
+	Written windows.Span
+	Text    string
+	// Pipeline is the one whose rows the owner can accept. It is empty for a remark that stays.
 	Pipeline string
-	Written  windows.Span
-	Text     string
 }
 
 // Writer has the doubtful windows among the rows of one pipeline.

@@ -20,7 +20,7 @@ const (
 	IncompleteRows = "incompleteRows"
 )
 
-// RestoredRows is the code of a [Remark].
+// RestoredRows is the code of a [Remark] that the owner can accept.
 const RestoredRows = "restoredRows"
 
 const (
@@ -58,17 +58,17 @@ func (t *Table) RemarksOn(written windows.Span) (list []warning.Coded) {
 		}
 
 		text := fmt.Sprintf("rows of %s are in doubt: %s", t.Topic, r.Text)
-		if !t.Concealed {
+		if r.Pipeline != "" && !t.Concealed {
 			text += "; " + AcceptAdvice(r.Pipeline)
 		}
-		list = append(list, warning.Coded{Code: RestoredRows, Message: text})
+		list = append(list, warning.Coded{Code: r.Code, Message: text})
 	}
 	return list
 }
 
 // AcceptAdvice says how a remark ends.
 func AcceptAdvice(pipeline string) string {
-	return fmt.Sprintf("no repair can change that, so to end this warning, run 'gemello pipeline repair %s --accept'", pipeline)
+	return fmt.Sprintf("to end this warning, run 'gemello pipeline repair %s --accept'", pipeline)
 }
 
 // Warning returns the one warning about some reported entries of the table. It reports false if there are none.
@@ -187,7 +187,7 @@ func (t *Table) Reason(d Doubt) string {
 	reason := text(d.Cause)
 	switch {
 	case d.Obstacle.Code == "":
-	case d.Cause.Code == reasons.MarkedRows: // the obstacle says which input was missing
+	case d.Cause.Code == reasons.MarkedRows, d.Obstacle.Code == reasons.LostToRestore && d.State == Incomplete: // the obstacle says which input was missing
 		reason = text(d.Obstacle)
 	default:
 		reason += ", and a repair keeps them, because " + text(d.Obstacle)

@@ -48,6 +48,7 @@ const (
 	LostFile         Code = "lost-file"
 	LostToCompaction Code = "lost-to-compaction"
 	LostWithTopic    Code = "lost-with-topic"
+	LostToRestore    Code = "lost-to-restore" // from an exact backup, whose rows have counted none of the lost records
 	LostToSetback    Code = "lost-to-setback"
 	LostToDeletion   Code = "lost-to-deletion"
 	NeedsRefill      Code = "needs-refill" // the subject is the topic, whose writer can put the rows back

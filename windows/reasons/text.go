@@ -30,6 +30,7 @@ var texts = map[Code]string{
 	LostFile:         "a file of the history is missing or damaged",
 	LostToCompaction: "the topic is compacted",
 	LostWithTopic:    "the hub was restored, or the topic was created again",
+	LostToRestore:    "a restore has lost messages of that time",
 	LostToSetback:    "the log was set back",
 	LostToDeletion:   "the history of a device was deleted",
 	NeedsRefill:      "the source{ subject} lacks rows of that time",

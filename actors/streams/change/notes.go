@@ -11,6 +11,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/actors/streams/reach"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/reasons"
@@ -151,4 +152,18 @@ func outdatedAdvice(pipeline string, notes []settings.Note) []string {
 
 	return []string{fmt.Sprintf("the past rows of %s are outdated now; run 'gemello pipeline repair %s' to compute them again, "+
 		"or 'gemello pipeline repair %[2]s --accept' to keep them", strings.Join(topics, ", "), pipeline)}
+}
+
+// noteRestores notes the windows for which a pipeline that starts in the past lacks input, because a restore has lost it.
+func (ed *Editor) noteRestores(stamps *settings.Stamps, d *pipelines.Definition, plan []*sql.Query) {
+	compiled, _ := ed.catalog.Compile(d) // a definition that does not compile gets no stamps
+
+	for _, topic := range compiled.SourceTopics() {
+		for _, lost := range ed.Log.Gaps(topic, 0) {
+			restored := windows.TickOfMillis(lost.Restored)
+			if startsLater := stamps.RowsAfter != nil && *stamps.RowsAfter >= restored; !startsLater {
+				reach.NoteLostWindows(stamps, plan, d.Late, windows.TickOfMillis(lost.BackedUp), restored)
+			}
+		}
+	}
 }

@@ -138,8 +138,8 @@ func (ed *Editor) studyStamps(ctx context.Context, c *pending) {
 // isUnwritten reports whether a topic is known to have never had a record.
 func (ed *Editor) isUnwritten(ctx context.Context, topic string) bool {
 	ranges, err := ed.Log.Offsets(ctx, topic)
-	for _, r := range ranges {
-		if r.High > 0 {
+	for p, r := range ranges {
+		if ed.Log.Gaps(topic, p).Count(0, r.High) > 0 {
 			return false
 		}
 	}
@@ -197,6 +197,9 @@ func (ed *Editor) stampEntries(c *pending, values map[string][]byte, next *setti
 	startsAnew := stored.Name == "" || (c.how.backfills() && next != nil)
 	if startsAnew {
 		stamps.RowsAfter = firstRows(&c.def, plan, course, now)
+	}
+	if startsAnew && (c.how.backfills() || ed.startsWithOldest(&c.def)) {
+		ed.noteRestores(&stamps, &c.def, plan)
 	}
 
 	// The earlier runs need their stamps for as long as they write rows.

@@ -2,11 +2,13 @@ package reach
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/reasons"
 )
 
 // PartialRows returns [settings.Run.Partial] for queries that lack some records. No such record is later
@@ -25,6 +27,26 @@ func PartialRows(queries []*sql.Query, newest, until windows.Tick) map[int]windo
 		partial[i] = span
 	}
 	return partial
+}
+
+// NoteLostWindows puts the windows in doubt that were open at some time between an exact backup and its restore. Labels
+// would not be enough, because a window whose input is all lost gets no row. late is how long a window can wait.
+func NoteLostWindows(stamps *settings.Stamps, queries []*sql.Query, late, backedUp, restored windows.Tick) {
+	lost := map[string]windows.Span{}
+	for _, q := range queries {
+		if !q.FollowsWindow() {
+			continue
+		}
+
+		first := backedUp
+		if slices.ContainsFunc(sql.Leaves(q.Parts()), func(leaf *sql.Query) bool { return leaf.Timestamp != nil }) {
+			first -= late
+		}
+
+		last := max(restored, SwitchAfterLoss(q.Parts(), q.Parts(), restored, restored))
+		lost[q.Into] = lost[q.Into].Join(windows.Between(first, last))
+	}
+	stamps.AddNotes(settings.Note{Cause: reasons.Restored, Obstacle: reasons.LostToRestore}, lost)
 }
 
 // GapShownFor is how long the status reports a gap after the rows that it affects were due.

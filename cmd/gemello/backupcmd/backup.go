@@ -182,7 +182,9 @@ func readKeyFile(command, file string) ([]byte, error) {
 	}
 	b, err := textfile.Read(file)
 	if err == nil {
-		b, err = config.ParseHubKey(b)
+		if b, err = config.ParseHubKey(b); err != nil {
+			err = fmt.Errorf("the file must have %w", err)
+		}
 	}
 	if err != nil {
 		return nil, config.Usagef("%s: cannot read the hub key: %v; set --key-file to the hub's key file (hub.key in its data directory)", command, err)

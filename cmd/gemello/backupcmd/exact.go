@@ -150,7 +150,8 @@ func verifyLocation(ctx context.Context, a *cli.App, bucket *bucketFlags, name s
 	if err != nil || damaged == 0 {
 		return err
 	}
-	return fmt.Errorf("%d of %s cannot be restored; delete the damaged files, and make a new backup, which stores them again if the hub still has them",
+	return fmt.Errorf("%d of %s cannot be restored; delete the damaged files, and make a new backup, which stores them again if the hub still has them; "+
+		"if a backup stays damaged, delete its file in the folder lists",
 		damaged, plural.Count(len(results), "backup"))
 }
 

@@ -54,9 +54,9 @@ func NewRestoreCmd(a *cli.App) *cobra.Command {
 	f.StringVar(&c.keyFile, "key-file", "", "file with the hub key (the hub's master secret), used to check that the backup is authentic. If the backup "+
 		"was created without --with-key, the hub key is also copied to the data directory")
 	f.IntVar(&c.partitions, "partitions", 0, fmt.Sprintf("number of partitions of the restored hub, from 1 to %d (default: the number in the backup)", config.MaxPartitions))
-	f.BoolVar(&c.dryRun, "dry-run", false, "check the backup and list what a restore would lose or repeat; --data and --kafka are neither needed nor accessed")
+	f.BoolVar(&c.dryRun, "dry-run", false, "check the backup, and for a backup file, list what a restore would lose or repeat; --data and --kafka are neither needed nor accessed")
 	f.BoolVar(&c.hold, "hold", false, "pause the backup's campaigns and withdraw their offers, cancel its jobs, and drop its queued commands")
-	f.StringVar(&c.at, "at", "", "restore the exact backup with this number, or the newest one that is not after this time"+cli.TimeUsage)
+	f.StringVar(&c.at, "at", "", "restore the exact backup with this number, or the newest one that is not after this time, such as 2026-01-02T15:04:05Z, or 2h for two hours ago")
 	f.BoolVar(&c.rehearse, "rehearse", false, "restore an exact backup for a test beside the running hub; the copy keeps its own history, and its sinks, webhooks, bridges and backups are off")
 	f.BoolVar(&c.json, "json", false, "print the output as JSON")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

@@ -19,6 +19,7 @@ import (
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
+	"github.com/gemello/gemello/internal/pasttime"
 	"github.com/gemello/gemello/internal/wholefile"
 	"github.com/gemello/gemello/persistence/backupstore"
 	"github.com/gemello/gemello/persistence/disk"
@@ -82,15 +83,16 @@ func (c *restoreCommand) checkExactFlags() error {
 
 // chooseBackup returns the backup that --at names, or the newest one.
 func chooseBackup(all []backupstore.Summary, at string, now time.Time) (backupstore.Summary, error) {
-	matches := func(backupstore.Summary) bool { return true }
+	matches, wanted := func(backupstore.Summary) bool { return true }, "has the number "+at
 
 	if number, err := strconv.ParseInt(at, 10, 64); err == nil {
 		matches = func(s backupstore.Summary) bool { return s.Number == number }
 	} else if at != "" {
-		latest, err := cli.ParseTimeFlag("at", at, now)
+		latest, err := pasttime.Parse(at, now)
 		if err != nil {
-			return backupstore.Summary{}, err
+			return backupstore.Summary{}, config.Usagef("invalid value %s for --at; use a number or a time from gemello backup list, or an age such as 2h", config.QuoteValue(at))
 		}
+		wanted = "is from " + timeText(latest) + " or earlier"
 		matches = func(s backupstore.Summary) bool {
 			// The list shows whole seconds, and such a time must find its backup.
 			created := s.Created
@@ -106,7 +108,7 @@ func chooseBackup(all []backupstore.Summary, at string, now time.Time) (backupst
 			return s, nil
 		}
 	}
-	return backupstore.Summary{}, config.Usagef("restore: no backup matches --at %s; gemello backup list shows their numbers and times", config.QuoteValue(at))
+	return backupstore.Summary{}, config.Usagef("restore: no backup %s; gemello backup list shows their numbers and times", wanted)
 }
 
 func (r *exactRestore) run(ctx context.Context, chosen backupstore.Summary) (err error) {
@@ -216,8 +218,7 @@ func (r *exactRestore) print(location string) error {
 			Pending   *devices.RestoredWork `json:"pending,omitempty"`
 			DryRun    bool                  `json:"dryRun"`
 			Rehearsal bool                  `json:"rehearsal"`
-			Outside   []string              `json:"outside,omitempty"`
-		}{location, b.Summary(), r.restored.UTC(), r.work, r.dryRun, r.rehearse, b.Outside})
+		}{location, b.Summary(), r.restored.UTC(), r.work, r.dryRun, r.rehearse})
 	}
 
 	text := fmt.Sprintf("%s: %s\n", location, describe(b.Summary()))
@@ -239,11 +240,6 @@ func (r *exactRestore) outcome() string {
 
 	if r.rehearse {
 		text.WriteString("this is a rehearsal: sinks, webhooks, bridges and backups are off; give the node other ports than the running hub\n")
-	} else {
-		for _, key := range b.Outside {
-			folder, _, _ := strings.Cut(key, ".")
-			fmt.Fprintf(&text, "the files of %s are now in %s; remove that key from your configuration, or move the files\n", key, filepath.Join(r.dir, folder))
-		}
 	}
 
 	start := "gemello serve --data " + cli.ShellQuote(r.dir)

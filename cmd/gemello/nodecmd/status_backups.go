@@ -5,13 +5,17 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gemello/gemello/features/backups/backupapi"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/duration"
 )
 
-// printBackups prints the age of the last good backup, and the schedule. Problems are in the health report.
+// printBackups prints the age of the last good backup, and the schedule.
 func (s *nodeSummary) printBackups(b *strings.Builder) {
 	st := s.Backups
+	if st != nil && st.Rehearsal {
+		b.WriteString("rehearsal: this hub is a restored copy, whose sinks, webhooks, bridges and backups are off\n")
+	}
 	if st == nil || st.Off != "" {
 		return
 	}
@@ -29,8 +33,22 @@ func (s *nodeSummary) printBackups(b *strings.Builder) {
 	}
 
 	if st.Every != "" {
-		fmt.Fprintf(b, "; every %s, kept for %s\n", st.Every, st.Keep)
+		fmt.Fprintf(b, "; every %s%s, kept for %s\n", st.Every, otherLocation(st), st.Keep)
 	} else {
 		b.WriteString("; backup.location is not set\n")
 	}
+
+	if st.Failure != "" {
+		fmt.Fprintf(b, "  the last attempt failed: %s\n", config.OneLine(st.Failure))
+	} else if st.Last != nil && st.Last.Warning != "" {
+		fmt.Fprintf(b, "  warning: %s\n", config.OneLine(st.Last.Warning))
+	}
+}
+
+// otherLocation names the location of the schedule, unless the last backup is there.
+func otherLocation(st *backupapi.Status) string {
+	if st.Location == "" || st.Last != nil && st.Last.Location == st.Location {
+		return ""
+	}
+	return " in " + config.OneLine(st.Location)
 }

@@ -23,7 +23,7 @@ type Result struct {
 	Location   string  `json:"location,omitempty"`
 	AddedBytes int64   `json:"addedBytes"` // that the location lacked
 	Seconds    float64 `json:"seconds"`
-	// Warning says what has failed after the backup was complete.
+	// Warning says what has gone wrong, although the backup can be restored.
 	Warning string `json:"warning,omitempty"`
 }
 

@@ -25,9 +25,11 @@ func (s *Service) DoubtsOf(ctx context.Context, user users.User, source string) 
 func addDoubts(s *history.Snapshot, table doubts.Table, f history.Filter) {
 	s.Doubts = table
 
-	// The only gaps of a log are those of restores. A table knows which rows they concern, and whether those are accepted.
-	if s.LogOnly && len(table.Writers) > 0 {
-		s.Warnings = slices.DeleteFunc(s.Warnings, func(w warning.Coded) bool { return w.Code == history.Gap })
+	// A history knows its gaps better than the log does.
+	hasGap := slices.ContainsFunc(s.Warnings, func(w warning.Coded) bool { return w.Code == history.Gap })
+	for _, w := range table.RemarksOn(f.Arrived()) {
+		if w.Code != history.Gap || !hasGap {
+			s.Warnings = append(s.Warnings, w)
+		}
 	}
-	s.Warnings = append(s.Warnings, table.RemarksOn(f.Arrived())...)
 }

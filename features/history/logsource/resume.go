@@ -103,7 +103,7 @@ func (v *View) Restores() []manifest.Gap { return v.restoresAfter(0, 0) }
 func (v *View) restoresAfter(offset, through int64) (lost []manifest.Gap) {
 	for _, g := range v.Gaps(0) {
 		if from := max(g.BackedUp, through); offset < g.To && from < g.Restored {
-			lost = append(lost, manifest.Gap{From: from, To: g.Restored, Cause: manifest.LogReplaced})
+			lost = append(lost, manifest.Gap{From: from, To: g.Restored, Cause: manifest.LogRestored})
 		}
 	}
 	return lost

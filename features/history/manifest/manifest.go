@@ -80,7 +80,8 @@ type Cause string
 const (
 	NothingOlder Cause = "first"     // the source never had older records
 	LogRetention Cause = "retention" // the log deleted the records before they were copied
-	LogReplaced  Cause = "replaced"  // the hub was restored, or the topic was created again
+	LogReplaced  Cause = "replaced"  // the hub was restored from a backup file, or the topic was created again
+	LogRestored  Cause = "restored"  // the hub was restored from an exact backup
 	LogSetBack   Cause = "setback"   // the log lost its newest records
 	Expired      Cause = "keep"      // the files were older than the time to keep
 	SizeLimit    Cause = "size"      // the files were deleted to stay within the size limit

@@ -81,7 +81,7 @@ func (q *query) losses(ctx context.Context) ([]history.Loss, error) {
 		all = append(all, lossThrough(log.trimmed, reasons.LostFromLog), lossThrough(log.replaced, reasons.LostWithTopic),
 			history.Loss{Arrived: facts.Imported.Span(), Imported: true, Reason: reasons.LostFile})
 		for _, g := range q.restores() {
-			all = append(all, history.Loss{Arrived: windows.BetweenMillis(g.From, g.To), Reason: reasons.LostWithTopic, GoneBy: g.To})
+			all = append(all, lossIn(g))
 		}
 		if q.o.Setback != nil {
 			lost := q.o.Setback()
@@ -154,11 +154,7 @@ func (q *query) lossesOfHistory(log logLosses) []history.Loss {
 		all = append(all, lossThrough(log.replaced, reasons.LostWithTopic))
 	}
 	for _, g := range slices.Concat(m.Gaps, q.resumed.Gaps) {
-		loss := history.Loss{Arrived: windows.BetweenMillis(g.From, g.To), Reason: reasons.LostInGap}
-		if g.Cause != manifest.LogRetention { // retention deletes records long after their arrival
-			loss.GoneBy = g.To
-		}
-		all = append(all, loss)
+		all = append(all, lossIn(g))
 	}
 	var copied []history.Loss
 	for _, r := range m.Removals() {
@@ -185,6 +181,17 @@ func (q *query) lossesOfHistory(log logLosses) []history.Loss {
 		all = append(all, loss)
 	}
 	return all
+}
+
+func lossIn(g manifest.Gap) history.Loss {
+	loss := history.Loss{Arrived: windows.BetweenMillis(g.From, g.To), Reason: reasons.LostInGap}
+	if g.Cause == manifest.LogRestored {
+		loss.Reason = reasons.LostToRestore
+	}
+	if g.Cause != manifest.LogRetention { // retention deletes records long after their arrival
+		loss.GoneBy = g.To
+	}
+	return loss
 }
 
 // endBefore limits a loss to the records that arrived before a time.

@@ -81,7 +81,6 @@ func (r *Reader) Open(ctx context.Context, source string, f history.Filter) (*hi
 		return nil, fmt.Errorf("cannot read the past of %s: %w", source, err)
 	}
 	sortParts(snapshot.Parts)
-	snapshot.LogOnly = q.manifest == nil
 	return snapshot, nil
 }
 

@@ -38,7 +38,7 @@ func (q *query) gapWarnings() (all []warning.Coded) {
 	var known manifest.Manifest
 	if q.manifest != nil {
 		known.AddGaps(slices.Concat(q.manifest.Gaps, q.resumed.Gaps)...)
-	} else {
+	} else if q.source == history.Devices { // the doubts of a topic say what it lacks
 		known.AddGaps(q.restores()...)
 	}
 
@@ -50,7 +50,7 @@ func (q *query) gapWarnings() (all []warning.Coded) {
 		case i == maxGapWarnings-1 && len(gaps) > maxGapWarnings:
 			message = fmt.Sprintf("the history has %d more gaps between %s and %s", len(gaps)-i, text(g.From), text(gaps[len(gaps)-1].To+999))
 			return append(all, warning.Coded{Code: history.Gap, Message: message})
-		case q.manifest == nil:
+		case g.Cause == manifest.LogRestored:
 			message += "the hub was restored from an earlier backup"
 		case g.Cause == manifest.LogRetention:
 			message += "the log's retention deleted them before they were copied to the history"

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/features/history/rowfile"
 	"github.com/gemello/gemello/persistence/destination"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql"
 )
 
 // tidyStep deletes what is due, and then does at most one purge, merge or move, so that the size limit and
@@ -82,9 +83,11 @@ func (s *session) expire(ctx context.Context, keep time.Duration) error {
 		})
 		m.Gaps = slices.DeleteFunc(m.Gaps, func(g manifest.Gap) bool {
 			// Queries read the log in place of deleted files, so a gap in the log itself still matters.
-			over := g.To <= m.Begin.Time && (g.Cause != manifest.LogSetBack || keep > 0 && now-g.To > keep.Milliseconds())
+			isOfLog := g.Cause == manifest.LogSetBack || g.Cause == manifest.LogRestored
+			isOld := keep > 0 && now-g.To > keep.Milliseconds()
+			over := g.To <= m.Begin.Time && (!isOfLog || isOld)
 			if over {
-				m.AddRemoval(manifest.Removal{Arrived: history.Period{From: g.From, To: g.To + 1}, Cause: m.Begin.Cause})
+				m.AddRemoval(removalOfGap(g, m.Begin.Cause))
 			}
 			return over
 		})
@@ -97,6 +100,13 @@ func (s *session) removalOf(f *manifest.File, cause manifest.Cause) manifest.Rem
 		return manifest.Removal{Arrived: history.Period{To: s.o.dateOf(f) + 1}, Cause: cause}
 	}
 	return manifest.Removal{Arrived: history.PeriodOf(f.Arrived()), Measured: f.Measured, Imported: f.Imported != 0, Cause: cause}
+}
+
+// removalOfGap describes a gap that expires. Without times of measurement, it would wipe out those of the expired
+// files, which reach further back if the files had late readings.
+func removalOfGap(g manifest.Gap, cause manifest.Cause) manifest.Removal {
+	arrived := history.Period{From: g.From, To: g.To + 1}
+	return manifest.Removal{Arrived: arrived, Measured: history.PeriodOf(arrived.Span().Widen(sql.MaxClockLead, sql.MaxClockLead)), Cause: cause}
 }
 
 // otherManifests returns the manifests of the sources with which this source shares the size limit.

@@ -96,8 +96,12 @@ func (t *Table) Take(n settings.Note, s Sight, switched, now windows.Tick) (pend
 		return where
 	}
 
-	t.Add(where, reasons.Reason{Code: n.Cause}, min(n.Time(), now))
+	t.add(where, doubtOf(n), min(n.Time(), now))
 	return nil
+}
+
+func doubtOf(n settings.Note) doubts.Doubt {
+	return doubts.Doubt{State: StateOf(n.Cause), Cause: reasons.Reason{Code: n.Cause}, Obstacle: reasons.Reason{Code: n.Obstacle}}
 }
 
 // editedEnds returns the windows that the query before an edit has written, or is still going to write.
@@ -136,7 +140,7 @@ func (t *Table) TakeReport(obstacle reasons.Reason, ends windows.Span, hasRows b
 // Untaken returns the entries that readers must add for a note until the table has taken it. begin is a time before
 // all rows, or [windows.Never].
 func Untaken(n settings.Note, begin windows.Tick) doubts.Entry {
-	e := doubts.Entry{Ends: n.Ends, Doubt: doubts.Doubt{State: StateOf(n.Cause), Cause: reasons.Reason{Code: n.Cause}}, Since: n.Time()}
+	e := doubts.Entry{Ends: n.Ends, Doubt: doubtOf(n), Since: n.Time()}
 	if n.Pending {
 		e.State = doubts.Pending
 	}

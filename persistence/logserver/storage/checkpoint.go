@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -58,14 +59,14 @@ func (e *engine) removeCheckpoint() error { return e.opts.FS.RemoveAll(e.checkpo
 //   - Pebble writes a checkpoint through the database's file system, where an error cuts the database off. So the
 //     checkpoint's directory bypasses [guardedFS], and an error there fails only the checkpoint.
 //   - Pebble copies the whole write-ahead log while it is being written. That file is longer than its records, so a
-//     copy could have a hole before newer records, which Pebble takes for damage. So a reader of the newest
+//     copy could have a hole before newer records, which Pebble takes for damage. So a reader of a
 //     write-ahead log gets only the bytes that were written when it opened the file.
 type checkpointFS struct {
 	vfs.FS // guarded
 	plain  vfs.FS
 	dir    string
 
-	wal atomic.Pointer[measuredFile] // the newest write-ahead log
+	wals sync.Map // by name, an *atomic.Int64 with the bytes that were written to a write-ahead log
 }
 
 // Unwrap lets Pebble find the file system below.
@@ -83,9 +84,13 @@ func (c *checkpointFS) of(name string) vfs.FS {
 
 func (c *checkpointFS) Link(from, to string) error            { return c.of(to).Link(from, to) }
 func (c *checkpointFS) Rename(from, to string) error          { return c.of(to).Rename(from, to) }
-func (c *checkpointFS) Remove(name string) error              { return c.of(name).Remove(name) }
 func (c *checkpointFS) RemoveAll(name string) error           { return c.of(name).RemoveAll(name) }
 func (c *checkpointFS) OpenDir(name string) (vfs.File, error) { return c.of(name).OpenDir(name) }
+
+func (c *checkpointFS) Remove(name string) error {
+	c.wals.Delete(name)
+	return c.of(name).Remove(name)
+}
 
 func (c *checkpointFS) MkdirAll(name string, mode os.FileMode) error {
 	return c.of(name).MkdirAll(name, mode)
@@ -105,6 +110,7 @@ func (c *checkpointFS) Create(name string, category vfs.DiskWriteCategory) (vfs.
 }
 
 func (c *checkpointFS) ReuseForWrite(from, to string, category vfs.DiskWriteCategory) (vfs.File, error) {
+	c.wals.Delete(from)
 	f, err := c.FS.ReuseForWrite(from, to, category)
 	return c.measure(to, f), err
 }
@@ -115,15 +121,15 @@ func (c *checkpointFS) measure(name string, f vfs.File) vfs.File {
 		return f
 	}
 
-	wal := &measuredFile{File: f, name: name}
-	c.wal.Store(wal)
+	wal := &measuredFile{File: f}
+	c.wals.Store(name, &wal.written)
 	return wal
 }
 
 func (c *checkpointFS) Open(name string, options ...vfs.OpenOption) (vfs.File, error) {
 	f, err := c.FS.Open(name, options...)
-	if wal := c.wal.Load(); err == nil && wal != nil && wal.name == name {
-		return &limitedFile{File: f, rest: io.LimitReader(f, wal.written.Load())}, nil
+	if written, isWAL := c.wals.Load(name); err == nil && isWAL {
+		return &limitedFile{File: f, rest: io.LimitReader(f, written.(*atomic.Int64).Load())}, nil
 	}
 	return f, err
 }
@@ -131,7 +137,6 @@ func (c *checkpointFS) Open(name string, options ...vfs.OpenOption) (vfs.File, e
 // measuredFile is written from its beginning on.
 type measuredFile struct {
 	vfs.File
-	name    string
 	written atomic.Int64
 }
 

@@ -32,14 +32,32 @@ func (p *partition) addGap(g offsetgap.Gap) {
 	p.gaps.Store(new(slices.Concat(p.gapList(), offsetgap.List{g})))
 }
 
-// AbortAll aborts every open transaction, and makes new producer IDs begin at an ID. It is for a restored copy of
-// a log, whose producers may have gone on with the original, and may have got further IDs there.
-func (l *Log) AbortAll(ctx context.Context, firstProducer int64) error {
-	return l.change(ctx, func(b *build) error {
+// ForgetProducers aborts every open transaction, forgets all producers, and makes new producer IDs begin at an ID.
+//
+// It is for a restored copy of a log, whose producers have gone on with the original. A producer that was still known
+// would have a hole in its sequence numbers, and could commit a transaction whose first records are lost. An unknown
+// producer continues with any sequence number, and must abort its transaction.
+func (l *Log) ForgetProducers(ctx context.Context, firstProducer int64) error {
+	err := l.change(ctx, func(b *build) error {
 		for _, t := range b.st.txns {
 			if t.state == txnOngoing {
 				b.abortAndFence(t)
 			}
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+
+	// This needs a second commit, because a commit writes the changed transactions last.
+	return l.change(ctx, func(b *build) error {
+		clear(b.st.txns)
+		for _, p := range b.st.byUID {
+			clear(p.producers)
+		}
+		for _, tag := range []byte{tagTxn, tagProducer} {
+			b.deleteRange([]byte{tag}, []byte{tag + 1})
 		}
 
 		b.st.producer = max(b.st.producer, firstProducer)
@@ -91,9 +109,9 @@ func (b *build) skip(p *partition, gap offsetgap.Gap) {
 	p.addGap(gap)
 
 	p.next = gap.To - 1
-	marker := batch.Marker(-1, -1, false, b.stamp)
+	marker := batch.Marker(-1, -1, false, 0) // with a time, it would pass for the partition's newest record
 	batch.SetBase(marker, p.next)
-	b.put(p, marker, gap.To, b.stamp)
+	b.put(p, marker, gap.To, 0)
 }
 
 // afterLastRecord returns the offset from which a partition has only transaction markers.

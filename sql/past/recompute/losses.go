@@ -89,6 +89,12 @@ func (r *repair) noteLossOfLeaf(out *output, leaf *sql.Query, loss history.Loss)
 		return
 	}
 
+	// An exact backup has the rows together with their input, so the other windows agree with the remaining records.
+	if loss.Reason == reasons.LostToRestore {
+		out.add(obstacleOf(missingInput, d.Late, 0), r.ends)
+		return
+	}
+
 	// The windows that were open when the records arrived lack input.
 	punctual := obstacleOf(missingInput, d.Late, d.Early)
 	tookRows := loss.GoneBy != 0 && loss.Device == "" && d.Repair > 0

@@ -22,6 +22,7 @@ const (
 	Erased                   // the history of Device was deleted
 	InputLost                // a log has deleted records that arrived during Gap, and that the hub may not have read
 	Restored                 // the hub was restored, and may lack what arrived during Gap
+	Resumed                  // the hub was restored from an exact backup, and lacks only what arrived during Gap
 )
 
 // Event is something that can change rows after their windows have begun.
@@ -32,13 +33,12 @@ type Event struct {
 	Table  string // empty: all tables
 	Device string // empty: all devices
 
-	Batch    bool                        // of InputChanged: the owner has changed the reading, and not its device
-	Gap      Span                        // of Recreated, InputLost and Restored
-	BackedUp time.Time                   // of Restored
-	Before   Pipeline                    // of Edited
-	Sites    map[string]string           // of Repaired with the present twins, by device
-	Rows     map[string]map[Key]Totals   // of Erased and Accepted: the right tables at that moment
-	Kept     map[string]map[Key][]Totals // of Accepted: the rows that differed from those, or were missing
+	Batch  bool                        // of InputChanged: the owner has changed the reading, and not its device
+	Gap    Span                        // of Recreated, InputLost, Restored and Resumed
+	Before Pipeline                    // of Edited
+	Sites  map[string]string           // of Repaired with the present twins, by device
+	Rows   map[string]map[Key]Totals   // of Erased and Accepted: the right tables at that moment
+	Kept   map[string]map[Key][]Totals // of Accepted: the rows that differed from those, or were missing
 
 	number int // the index in Hub.Events
 }

@@ -63,7 +63,7 @@ func (p Past) isPromised() bool {
 
 	// And only a request makes a window right again once anything but a loss has touched it.
 	return !slices.ContainsFunc(p.Events(), func(e Event) bool {
-		isTouch := !slices.Contains([]Kind{Repaired, Remedied, Accepted, Reread, Restored, InputLost}, e.Kind)
+		isTouch := !slices.Contains([]Kind{Repaired, Remedied, Accepted, Reread, Restored, Resumed, InputLost}, e.Kind)
 		return isTouch && !p.IsRepairedAfter(e)
 	})
 }
@@ -205,7 +205,7 @@ func (p Past) readsKeptRow(accept Event) bool {
 
 // MayBeDoubted reports whether anything has happened that can have changed the row, or lost some of its input.
 func (p Past) MayBeDoubted() bool {
-	if len(p.Events(TypeEdited, Edited, Recreated, Erased, InputLost, Restored)) > 0 || p.HadExpiredAt(p.newestEvent()) {
+	if len(p.Events(TypeEdited, Edited, Recreated, Erased, InputLost, Restored, Resumed)) > 0 || p.HadExpiredAt(p.newestEvent()) {
 		return true
 	}
 
@@ -252,7 +252,7 @@ func (p Past) MayBeStale(got []Totals) bool {
 		}
 		definitions = append(definitions, e.Before)
 	}
-	if len(p.Events(InputChanged, LateArrived, Recreated, Erased, InputLost, Restored)) > 0 {
+	if len(p.Events(InputChanged, LateArrived, Recreated, Erased, InputLost, Restored, Resumed)) > 0 {
 		return true
 	}
 	if slices.ContainsFunc(p.Events(Repaired), func(e Event) bool { return e.Sites != nil }) {
@@ -291,5 +291,11 @@ func (p Past) HasInput(now time.Time) bool {
 		isLoss := (e.Kind == Restored || e.Kind == InputLost) && !e.Gap.IsEmpty()
 		return isLoss && reach.Overlaps(p.Pipeline.Input(p.Window))
 	}
-	return !p.HadExpiredAt(now) && !slices.ContainsFunc(p.Readings(), isGone) && !slices.ContainsFunc(p.Hub.Events, overlapsGap)
+
+	// A row from before a change of the window goes only when the window around it can be computed.
+	successor := p
+	successor.Window = WindowOf(p.Window.To.Add(-time.Millisecond), p.Pipeline.Window)
+
+	meetsLoss := slices.ContainsFunc(p.Hub.Events, overlapsGap) || len(p.Events(Resumed))+len(successor.Events(Resumed)) > 0
+	return !p.HadExpiredAt(now) && !slices.ContainsFunc(p.Readings(), isGone) && !meetsLoss
 }

@@ -267,6 +267,26 @@ func (h *Hub) Restored(backup *Hub, made time.Time, gap Span) *Hub {
 		}
 	}
 
-	restored.add(Event{Kind: Restored, At: gap.To, Span: Span{To: gap.To}, Gap: gap, BackedUp: made})
+	restored.add(Event{Kind: Restored, At: gap.To, Span: Span{To: gap.To}, Gap: gap})
 	return restored
+}
+
+// Resumed returns the model after the restore of an exact backup, which is a clone of h from the beginning of the gap.
+//
+// The windows that were open during the gap should have the lost readings, or warn. The earlier windows are exactly as
+// the backup has them, because a late reading of the gap is lost together with every trace of it.
+func (h *Hub) Resumed(backup *Hub, gap Span) *Hub {
+	resumed := backup.Clone()
+	open := Span{From: gap.From.Add(-Delay), To: gap.To}
+
+	for _, r := range h.Readings {
+		wasBackedUp := slices.ContainsFunc(backup.Readings, func(b Reading) bool { return b.ID == r.ID && b.Delivered.Equal(r.Delivered) })
+		if !wasBackedUp && r.Import == "" && r.Delivered.After(gap.From) && open.Has(r.Measured) {
+			r.Lost, r.AfterBackup = true, true
+			resumed.Readings = append(resumed.Readings, r)
+		}
+	}
+
+	resumed.add(Event{Kind: Resumed, At: gap.To, Span: open, Gap: gap})
+	return resumed
 }
