@@ -42,6 +42,23 @@ func (h *Host) NextCommit() <-chan struct{} {
 	}
 }
 
+// AwaitCommitted returns when the core has committed its input before an offset.
+func (h *Host) AwaitCommitted(ctx context.Context, offset int64) error {
+	for offset > 0 {
+		next := h.NextCommit()
+		if c := h.Committed(); c != nil && c.Offset >= offset {
+			break
+		}
+
+		select {
+		case <-next:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return nil
+}
+
 // ReadCommitted reads the newest checkpoint from the log, unless this process knows of one. A core
 // on another node may not have committed since this process started.
 func (h *Host) ReadCommitted(ctx context.Context) error {

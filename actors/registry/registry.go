@@ -229,6 +229,21 @@ func (reg *Registry) Await(ctx context.Context, positions []device.LogPosition) 
 	return nil
 }
 
+// AwaitCommits returns when the cores have committed all that they have applied so far.
+func (reg *Registry) AwaitCommits(ctx context.Context) error {
+	positions, err := AskAll(ctx, reg, getPosition{})
+	if err != nil {
+		return err
+	}
+
+	for p, applied := range positions {
+		if err := reg.hosts[p].AwaitCommitted(ctx, applied); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // IntakeError returns why appends to the log fail, nil while they succeed.
 func (reg *Registry) IntakeError() error {
 	if err := reg.appendErr.Load(); err != nil {

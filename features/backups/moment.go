@@ -13,8 +13,12 @@ import (
 	"github.com/gemello/gemello/persistence/backupstore"
 )
 
-// momentTimeout bounds how long a backup waits for the history and the file sinks, and holds them back.
-const momentTimeout = 2 * time.Minute
+const (
+	// momentTimeout bounds how long a backup waits for the history and the file sinks, and holds them back.
+	momentTimeout = 2 * time.Minute
+	// commitTimeout bounds how long it waits for the devices' cores.
+	commitTimeout = 5 * time.Second
+)
 
 // moment has the files of the hub at one moment.
 //
@@ -52,6 +56,8 @@ func (s *service) capture(ctx context.Context, m *moment) error {
 	if err := s.History.AwaitLocation(ctx); err != nil {
 		return err
 	}
+	s.awaitDevices(ctx)
+
 	err := s.Commits.Hold(ctx, func() error { return s.captureCommitted(ctx, m) })
 	if errors.Is(err, context.DeadlineExceeded) {
 		return fmt.Errorf("the history or a file sink has not answered for %v; check their locations with gemello status: %w", momentTimeout, err)
@@ -60,6 +66,14 @@ func (s *service) capture(ctx context.Context, m *moment) error {
 		return err
 	}
 	return errors.Join(s.captureUploads(m), s.captureNodeFiles(m))
+}
+
+// awaitDevices gives the devices' cores time to commit their state, from which a restore lists and holds campaigns,
+// jobs and commands. A core that is late stops no backup, because the log has its input.
+func (s *service) awaitDevices(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, commitTimeout)
+	defer cancel()
+	_ = s.p.Actors.Registry.AwaitCommits(ctx)
 }
 
 // captureCommitted is step 2.

@@ -3,6 +3,8 @@ package eventlog
 import (
 	"slices"
 	"testing"
+
+	"github.com/gemello/gemello/persistence/offsetgap"
 )
 
 func TestGapsGrowExpireAndStayFew(t *testing.T) {
@@ -50,6 +52,19 @@ func TestSpansAndSkipGapLeaveOutExactlyTheGaps(t *testing.T) {
 			if !slices.Equal(got, want) {
 				t.Errorf("the spans of [%d, %d) hold %v, want %v", from, to, got, want)
 			}
+		}
+	}
+}
+
+func TestNumbersAfterARestoreAreAboveThoseOfTheLostHub(t *testing.T) {
+	gap := offsetgap.Gap{From: 30, To: 1 << 50}
+	for _, before := range []*Numbering{nil, {From: 5, First: 5, Next: 12}} {
+		n := before.After(gap)
+		if n.Next < 1<<49 || n.Next > gap.To || !n.Fits(Range{High: gap.To}) {
+			t.Errorf("after %+v, the numbering is %+v", before, n)
+		}
+		if before != nil && n.SkipGap(1000) != gap.To {
+			t.Errorf("a search would read the gap of %+v", n)
 		}
 	}
 }

@@ -35,3 +35,30 @@ func TestARestoreMarksTheReadersOfLostWindows(t *testing.T) {
 	n.Want(repair, `(?s)"changed": 0.*the source filtered lacks rows`)
 	n.Want("tail chained --from start --follow=false", `^.*gemello-incomplete.*\n$`)
 }
+
+func TestReadersThatCountARowTwiceSaySoAndARepairCuresWindows(t *testing.T) {
+	slow(t)
+	kafka, log := cmdtest.StartSharedLog(t)
+	n := cmdtest.StartAlarmNode(t, filepath.Join(t.TempDir(), "data"), "--kafka", kafka)
+	n.Must(t, "topic", "create", "input", "--partitions", "1")
+	n.Must(t, "pipeline", "apply", "fine", "--query", "SELECT deviceId, SUM(v) AS v, System.Timestamp() AS e INTO fine FROM input GROUP BY deviceId, TumblingWindow(second, 1)")
+	n.Must(t, "pipeline", "apply", "coarse", "--query", "SELECT SUM(v) AS v INTO coarse FROM fine TIMESTAMP BY e GROUP BY TumblingWindow(second, 2)")
+	applyAdder(t, n.Node, "fine")
+	produce := func(v int) { produceValues(t, log, time.Since(time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC)), v) }
+
+	file := filepath.Join(t.TempDir(), "hub.backup")
+	produce(3)
+	awaitV(t, n.Node, sumOfV+"coarse", 3)
+	n.Must(t, "backup", file, "--with-key")
+	produce(4)
+	awaitV(t, n.Node, sumOfV+"coarse", 7)
+	n.Stop()
+
+	n = restoreFileInPlace(n, file, kafka, log, "2")
+	produce(100)
+	awaitV(t, n.Node, "SELECT MAX(v) AS v FROM sums", 111, "twice")
+	awaitV(t, n.Node, "SELECT COUNT(*) AS v FROM coarse WHERE v >= 100", 1, "twice")
+
+	n.Must(t, "pipeline", "repair", "coarse")
+	awaitV(t, n.Node, sumOfV+"coarse", 107)
+}

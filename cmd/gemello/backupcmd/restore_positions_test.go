@@ -16,7 +16,14 @@ import (
 // restoreInPlace follows the manual's steps for another number of partitions on the same Kafka.
 func restoreInPlace(n cmdtest.AlarmNode, kafka string, log *eventlog.Log, partitions, pattern string) cmdtest.AlarmNode {
 	n.T.Helper()
-	file, data := backUpAndStop(n, pattern)
+	file, _ := backUpAndStop(n, pattern)
+	return restoreFileInPlace(n, file, kafka, log, partitions)
+}
+
+// restoreFileInPlace replaces a stopped hub by a backup file.
+func restoreFileInPlace(n cmdtest.AlarmNode, file, kafka string, log *eventlog.Log, partitions string) cmdtest.AlarmNode {
+	n.T.Helper()
+	data := filepath.Join(n.T.TempDir(), "data")
 	own, err := log.TopicNames(n.T.Context())
 	own = slices.DeleteFunc(own, func(name string) bool { return !strings.HasPrefix(name, "gemello.") })
 	if err != nil || log.DeleteTopics(n.T.Context(), own...) != nil {

@@ -35,7 +35,7 @@ func (l *Log) Checkpoint() (dir string, remove func() error, err error) {
 		if err := e.opts.FS.MkdirAll(dir, 0o700); err != nil {
 			return err
 		}
-		if err := db.Checkpoint(e.opts.FS.PathJoin(dir, contentsDir)); err != nil {
+		if err := writeCheckpoint(db, e.opts.FS.PathJoin(dir, contentsDir)); err != nil {
 			return err
 		}
 
@@ -48,6 +48,16 @@ func (l *Log) Checkpoint() (dir string, remove func() error, err error) {
 		return "", nil, errors.Join(fmt.Errorf("cannot make a checkpoint of the log: %w", err), e.removeCheckpoint())
 	}
 	return dir, e.removeCheckpoint, nil
+}
+
+func writeCheckpoint(db *pebble.DB, dir string) (err error) {
+	// Pebble panics when it cannot sync the directory. It holds no lock then.
+	defer func() {
+		if r := recover(); r != nil {
+			err = fmt.Errorf("cannot write to %s: %v", dir, r)
+		}
+	}()
+	return db.Checkpoint(dir)
 }
 
 func (e *engine) checkpointDir() string { return e.opts.FS.PathJoin(e.opts.Dir, checkpointDir) }

@@ -72,6 +72,13 @@ func openMem(t testing.TB) *Log {
 	return l
 }
 
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
 func mustCreate(t testing.TB, l *Log, name string, partitions int32, configs ...string) {
 	t.Helper()
 	c := map[string]string{}
