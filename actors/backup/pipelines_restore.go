@@ -82,7 +82,8 @@ func (r *restorer) restorePipelines(ctx context.Context) (err error) {
 		r.settings = append(r.settings, entries...)
 	}
 
-	if r.repeats, err = r.findRepeats(ctx); err != nil {
+	r.repeats, err = r.findRepeats(ctx)
+	if err != nil {
 		return err
 	}
 	hasRows := func(topic string) bool {

@@ -18,7 +18,7 @@ func TestARestoreRaisesTheStampsAlthoughTheClockIsBehind(t *testing.T) {
 	d.Name = "p"
 	d.Query = "SELECT COUNT(*) AS n FROM devices GROUP BY TumblingWindow(day, 1)"
 
-	entries, err := restoredStamps(&d, []byte(backedUp), nil, func(string) bool { return false }, time.Unix(5, 0))
+	entries, err := restoredStamps(&d, []byte(backedUp), nil, func(string) bool { return false }, nil, time.Unix(5, 0))
 	if err != nil || len(entries) != 1 {
 		t.Fatal(entries, err)
 	}

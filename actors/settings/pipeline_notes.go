@@ -63,7 +63,8 @@ func (s *Stamps) AddNote(n Note) {
 // AddNotes adds a note for the windows of each topic, unless the topic has none.
 func (s *Stamps) AddNotes(n Note, ends map[string]windows.Span) {
 	for _, topic := range slices.Sorted(maps.Keys(ends)) {
-		if n.Topic, n.Ends = topic, ends[topic]; !n.Ends.IsEmpty() {
+		n.Topic, n.Ends = topic, ends[topic]
+		if !n.Ends.IsEmpty() {
 			s.AddNote(n)
 		}
 	}

@@ -694,7 +694,7 @@ export interface components {
             addedBytes: number;
             /** @description How long the backup took. */
             seconds: number;
-            /** @description Why old backups could not be removed afterwards. */
+            /** @description What has gone wrong, although the backup can be restored. Only for admins. */
             warning?: string;
         };
         BackupStatus: {

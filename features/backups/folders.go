@@ -25,7 +25,7 @@ type folder struct {
 }
 
 func (f *folder) isSkipped(name string) bool {
-	return datadir.MadeByFileSystem(name) || f.skips != nil && f.skips(name)
+	return datadir.MadeByFileSystem(name) || (f.skips != nil && f.skips(name))
 }
 
 func (m *moment) addFolder(f folder) error {

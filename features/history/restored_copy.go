@@ -108,7 +108,7 @@ func (k *keeper) lacksPartOfBackup(survivor, backedUp *manifest.Manifest) bool {
 		isOwn := slices.ContainsFunc(restores, func(own offsetgap.Gap) bool { return own.Restored == g.To })
 		return g.Cause == manifest.LogRestored && !isOwn && g.From < restores[len(restores)-1].BackedUp
 	}
-	return survivor.Number < backedUp.Number || len(restores) > 0 && slices.ContainsFunc(survivor.Gaps, isOfOtherBranch)
+	return survivor.Number < backedUp.Number || (len(restores) > 0 && slices.ContainsFunc(survivor.Gaps, isOfOtherBranch))
 }
 
 // restores returns the restores of this log, the oldest first.

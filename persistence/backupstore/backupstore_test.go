@@ -116,7 +116,8 @@ func TestAnInterruptedBackupHarmsNoOther(t *testing.T) {
 
 		o := options(second)
 		o.Proceed = func() error {
-			if steps--; steps < 0 {
+			steps--
+			if steps < 0 {
 				return context.Canceled
 			}
 			return nil

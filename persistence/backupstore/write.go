@@ -82,13 +82,15 @@ type writer struct {
 
 // begin finds out what the location has.
 func (w *writer) begin(ctx context.Context) (err error) {
-	if w.sealer, err = credential.NewSealer(w.HubKey, rand.Reader); err != nil {
+	w.sealer, err = credential.NewSealer(w.HubKey, rand.Reader)
+	if err != nil {
 		return err
 	}
 	if err := w.Files.Prepare(ctx, ""); err != nil { // removes what a killed node was writing
 		return err
 	}
-	if w.stored, err = w.objects(ctx); err != nil {
+	w.stored, err = w.objects(ctx)
+	if err != nil {
 		return err
 	}
 
@@ -188,7 +190,8 @@ func (w *writer) store(ctx context.Context, s *Source) (File, error) {
 	if !s.Modified.IsZero() {
 		f.Modified = s.Modified.UnixNano()
 	}
-	if f.Sum, err = w.copy(ctx, io.Discard, content); err != nil || w.canReuse(ctx, &f) {
+	f.Sum, err = w.copy(ctx, io.Discard, content)
+	if err != nil || w.canReuse(ctx, &f) {
 		return f, err
 	}
 
@@ -241,7 +244,8 @@ func (w *writer) finish(ctx context.Context) (err error) {
 	if err := w.Claim(ctx, b.Owner); err != nil {
 		return err
 	}
-	if w.stored, err = w.objects(ctx); err != nil {
+	w.stored, err = w.objects(ctx)
+	if err != nil {
 		return err
 	}
 	if slices.ContainsFunc(b.Files, func(f File) bool { return !w.has(&f) }) {

@@ -35,7 +35,7 @@ func TestArithmeticAgreesWithAListOfOffsets(t *testing.T) {
 		if got := gaps.Forward(from, n); got != counted[index(from)+n] {
 			t.Fatalf("%v: Forward(%d, %d) = %d", gaps, from, n, got)
 		}
-		if got, i := gaps.Back(from, n), index(from)-n; i >= 0 && got != counted[i] || i < 0 && got >= 0 {
+		if got, i := gaps.Back(from, n), index(from)-n; (got < 0) != (i < 0) || (i >= 0 && got != counted[i]) {
 			t.Fatalf("%v: Back(%d, %d) = %d", gaps, from, n, got)
 		}
 

@@ -113,7 +113,7 @@ func (l *life) startBackup(published <-chan struct{}) {
 	<-published
 	backedUp := l.model.Clone()
 	for i, r := range backedUp.Readings {
-		backedUp.Readings[i].Unsure = r.Unsure || r.Import == "" && !r.Delivered.Before(began)
+		backedUp.Readings[i].Unsure = r.Unsure || (r.Import == "" && !r.Delivered.Before(began))
 	}
 	taken <- madeBackup{model: backedUp, made: made, partitions: l.Partitions}
 }

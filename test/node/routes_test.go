@@ -23,7 +23,7 @@ func lowestLevel(method, path string) int {
 		return apitest.LimitedViewer
 	case in(path, "devices/{device}/certificate devices/{device}/revocation history/imports"), method == "DELETE" && path == "devices/{device}/history":
 		return apitest.Administrator
-	case in(path, "device-ca device-certificates schema-registries sensors") && method == "GET":
+	case in(path, "backups device-ca device-certificates schema-registries sensors") && method == "GET":
 		return apitest.Viewer
 	case path == "mqtt/clients" && method == "GET":
 		return apitest.Viewer

@@ -17,7 +17,7 @@ import (
 // isLocation reports whether an argument names a location of exact backups instead of a backup file.
 func isLocation(name string) bool {
 	info, err := os.Stat(name)
-	return config.IsBucket(name) || err == nil && info.IsDir()
+	return config.IsBucket(name) || (err == nil && info.IsDir())
 }
 
 // bucketFlags say how a command reaches a bucket: by the keys that a node has for it.
@@ -60,7 +60,8 @@ func (b *bucketFlags) open(ctx context.Context, name string) (location backupsto
 		if err != nil {
 			return location, nil, err
 		}
-		if location.Files, err = s3.Bucket(name, "", destination.Disk{}, b.App.Network); err != nil {
+		location.Files, err = s3.Bucket(name, "", destination.Disk{}, b.App.Network)
+		if err != nil {
 			return location, nil, err
 		}
 	case isLocation(name):

@@ -112,7 +112,8 @@ func chooseBackup(all []backupstore.Summary, at string, now time.Time) (backupst
 }
 
 func (r *exactRestore) run(ctx context.Context, chosen backupstore.Summary) (err error) {
-	if r.backup, err = r.reader.Load(ctx, chosen); err != nil {
+	r.backup, err = r.reader.Load(ctx, chosen)
+	if err != nil {
 		return err
 	}
 	if err := r.findKey(); err != nil {
@@ -139,7 +140,8 @@ func (r *exactRestore) run(ctx context.Context, chosen backupstore.Summary) (err
 
 // findKey finds the hub key, and checks the backup with it.
 func (r *exactRestore) findKey() (err error) {
-	if r.key, err = readKeyFile("restore", r.keyFile); err != nil {
+	r.key, err = readKeyFile("restore", r.keyFile)
+	if err != nil {
 		return err
 	}
 	if r.key == nil {

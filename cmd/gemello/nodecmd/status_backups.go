@@ -47,7 +47,7 @@ func (s *nodeSummary) printBackups(b *strings.Builder) {
 
 // otherLocation names the location of the schedule, unless the last backup is there.
 func otherLocation(st *backupapi.Status) string {
-	if st.Location == "" || st.Last != nil && st.Last.Location == st.Location {
+	if st.Location == "" || (st.Last != nil && st.Last.Location == st.Location) {
 		return ""
 	}
 	return " in " + config.OneLine(st.Location)

@@ -1,4 +1,3 @@
-// Package backupapi has the bodies of the admin routes for exact backups.
 package backupapi
 
 import (

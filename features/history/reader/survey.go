@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/features/history/rowfile"
 	"github.com/gemello/gemello/persistence/destination"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/persistence/offsetgap"
 )
 
 const (
@@ -91,9 +92,10 @@ func (q *query) surveyedLog(ctx context.Context) (pieces []*logPart, err error) 
 		if q.manifest != nil {
 			uncopied = max(uncopied, q.resumed.Position.Next[p])
 		}
-		pieces = q.appendPieces(pieces, p, uncopied, r.Stable)
+		gaps := q.view.Gaps(p)
+		pieces = q.appendPieces(pieces, p, gaps, uncopied, r.Stable)
 		if kept != nil {
-			pieces = q.appendPieces(pieces, p, r.Start, min(kept[p], uncopied))
+			pieces = q.appendPieces(pieces, p, gaps, r.Start, min(kept[p], uncopied))
 		}
 	}
 	slices.SortStableFunc(pieces, func(a, b *logPart) int { return cmp.Compare(a.to-a.from, b.to-b.from) })
@@ -102,9 +104,9 @@ func (q *query) surveyedLog(ctx context.Context) (pieces []*logPart, err error) 
 
 // appendPieces divides a range of offsets. Each piece begins at a multiple of its size, so all nodes choose the
 // same pieces, and new records change only a few of them. Of a large piece, only the beginning is read.
-func (q *query) appendPieces(pieces []*logPart, partition int32, from, to int64) []*logPart {
+func (q *query) appendPieces(pieces []*logPart, partition int32, gaps offsetgap.List, from, to int64) []*logPart {
 	info := history.PartInfo{MinTime: q.filter.From, MaxTime: q.filter.To - 1, InLog: true}
-	for from, to := range q.view.Gaps(partition).Pieces(from, to, to-from) {
+	for from, to := range gaps.Pieces(from, to, to-from) {
 		for size := int64(smallestPiece); to > from; {
 			start := max((to-1)/size*size, from)
 			pieces = append(pieces, &logPart{query: q, filter: q.filter, partition: partition, from: start, to: min(to, start+partOffsets), info: info})

@@ -129,6 +129,18 @@ history:
     access_key: ""
     secret_key_file: ""
     session_token_file: ""
+backup:
+  location: ""
+  every: 1h
+  keep: 30d
+  with_key: false
+  s3:
+    endpoint: ""
+    region: ""
+    addressing: ""
+    access_key: ""
+    secret_key_file: ""
+    session_token_file: ""
 throttle:
   preset: ""
   units: 1
