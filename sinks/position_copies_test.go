@@ -125,7 +125,7 @@ func TestARunningSinkCopiesItsPositionOnceAMinute(t *testing.T) {
 		sinktest.Eventually(t, func() error {
 			r, found, err := env.Log.LastByKey(t.Context(), "hub.sink-files", 0, key)
 			if !found || r.Offset != number || string(r.Value) != want {
-				return fmt.Errorf("the last copy is %+v, %v; want %s at offset %d", r, err, want, number)
+				return fmt.Errorf("the last copy is %+v, %w; want %s at offset %d", r, err, want, number)
 			}
 			return nil
 		})
@@ -135,7 +135,7 @@ func TestARunningSinkCopiesItsPositionOnceAMinute(t *testing.T) {
 		sinktest.Eventually(t, func() error {
 			committed, err := env.Log.GroupOffsets(t.Context(), o.Group, env.Topic)
 			if at, ok := committed[0]; !ok || at != offset {
-				return fmt.Errorf("the group has %v, %v; want the offset %d", committed, err, offset)
+				return fmt.Errorf("the group has %v, %w; want the offset %d", committed, err, offset)
 			}
 			return nil
 		})
