@@ -228,8 +228,11 @@ func TestThinningKeepsHoursDaysAndWeeks(t *testing.T) {
 		add(now)
 	}
 
-	if oldest := now.Sub(all[1].Created); all[0].Number != 1 || len(all) > 36 || oldest > keep || oldest < keep-8*day {
-		t.Errorf("%d backups stay, from number %d; the oldest scheduled one has the age %v", len(all), all[0].Number, oldest)
+	if all[0].Number != 1 || len(all) > 36 {
+		t.Errorf("%d backups stay, from number %d", len(all), all[0].Number)
+	}
+	if oldest := now.Sub(all[1].Created); oldest > keep || oldest < keep-8*day {
+		t.Errorf("the oldest scheduled backup has the age %v", oldest)
 	}
 	for i := 2; i < len(all); i++ {
 		age, distance := now.Sub(all[i-1].Created), all[i].Created.Sub(all[i-1].Created)

@@ -155,8 +155,8 @@ func (w *writer) canReuse(ctx context.Context, f *File) bool {
 // unchanged returns the file of the previous backup that a source still is. That saves reading the whole hub each hour.
 func (w *writer) unchanged(s *Source) (File, bool) {
 	f, found := w.known[s.Name]
-	isSame := found && f.Modified == s.Modified.UnixNano() && (f.Size == s.Size || f.Sealed)
-	return f, isSame
+	hasSameSize := f.Size == s.Size || f.Sealed // sealing adds bytes
+	return f, found && hasSameSize && f.Modified == s.Modified.UnixNano()
 }
 
 // leastToAdd returns the size of the sources that the location certainly lacks.

@@ -79,6 +79,15 @@ func twinsHaveNoPast(l *life, f *finding) bool {
 	return p.neededRepair() && lacksVersions && slices.ContainsFunc(p.Readings(), hasOtherTwin)
 }
 
+// An imported reading that is older than the twin history gets the tags of its import, and not those of its time.
+func oldImportGetsPresentTags(p wrongRow) bool {
+	return p.Pipeline.Name == model.Sites && slices.ContainsFunc(p.Readings(), func(r model.Reading) bool {
+		isOlder := r.Import != "" && r.Measured.Before(p.Tables[model.Sites].Created)
+		device, exists := p.Devices[r.Device]
+		return isOlder && exists && device.SiteAt(r.Delivered) != r.Site
+	})
+}
+
 // An erasure counts as the loss of all earlier readings of its device. So no repair completes an earlier row of that
 // device, or one that combines devices, even if the row has had none of those readings.
 func historyDeleteFreezesAllSites(_ *life, f *finding) bool {

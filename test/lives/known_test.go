@@ -30,6 +30,7 @@ func knownFaults() []knownFault {
 		// Tags have no dates, and an erasure has no bounds.
 		{"late-reading-undoes-present-twins", silent(lateReadingUndoesPresentTwins)},
 		{"twins-have-no-past", twinsHaveNoPast},
+		{"old-import-gets-present-tags", silent(oldImportGetsPresentTags)},
 		{"history-delete-freezes-all-sites", historyDeleteFreezesAllSites},
 
 		// Warnings that nobody can act on.

@@ -40,7 +40,9 @@ func (s *session) copyToEnd(ctx context.Context) error {
 		caughtUp, err := s.copyRound(ctx)
 		pause.Wake(s.wakeTidier)
 		current, _ := s.manifests()
-		if waiting, _ := s.lag(current.Current().Next, ends); caughtUp || err != nil || endsErr == nil && waiting == 0 {
+		waiting, _ := s.lag(current.Current().Next, ends)
+		hasReachedEnds := endsErr == nil && waiting == 0
+		if caughtUp || err != nil || hasReachedEnds {
 			return err
 		}
 	}

@@ -118,8 +118,7 @@ func (t *Table) Settle(p Piece, g *Guard, found recompute.Findings, now windows.
 	}
 
 	// An incomplete row is in the set however it came to be written.
-	known := t.Entries.Where(func(e doubts.Entry) bool { return e.Accepted || e.Obstacle.Code != "" })
-	marked := found.Marked.Without(known).Changed(func(e *doubts.Entry) {
+	marked := t.newlyIncomplete(p.Repair, found).Changed(func(e *doubts.Entry) {
 		e.State, e.Cause, e.Since = doubts.Incomplete, reasons.Reason{Code: reasons.MarkedRows}, now
 	})
 	t.set(slices.Concat(t.Entries, marked))
@@ -127,6 +126,23 @@ func (t *Table) Settle(p Piece, g *Guard, found recompute.Findings, now windows.
 	if len(found.Written) > 0 {
 		t.Begin = min(t.Begin, found.Written.Span().After)
 	}
+}
+
+// newlyIncomplete returns the windows that a piece has found incomplete, unless the set already says so.
+func (t *Table) newlyIncomplete(repair Repair, found recompute.Findings) doubts.Set {
+	explained := t.Entries.Where(func(e doubts.Entry) bool { return !e.Accepted && e.Obstacle.Code != "" })
+	accepted := t.Entries.Where(doubts.Entry.IsAccepted)
+	if repair != Range {
+		return found.Marked.Without(explained).Without(accepted)
+	}
+
+	// A range may reach back before the pipeline's start, where no restore has marked the windows without rows.
+	lost := found.Lacking.Where(func(e doubts.Entry) bool { return e.Obstacle.Code == reasons.LostToRestore })
+	incomplete := slices.Concat(found.Marked.Without(lost), lost)
+
+	// The owner has agreed to the earlier rows, and not to those that the range has written.
+	rewritten := found.Marked.Common(found.Written).Common(accepted)
+	return slices.Concat(incomplete.Without(accepted), rewritten).Without(explained)
 }
 
 // rewrittenStale returns new entries for written rows whose stale readings the owner has accepted. The owner has
