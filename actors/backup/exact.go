@@ -136,6 +136,7 @@ func (r *resumer) resumeSettings(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	entries = append(entries, settings.RestoredAtEntry(r.lostUntil()))
 	if r.Hold {
 		entries = append(entries, settings.Entry{Key: settings.HeldBelow, Value: strconv.AppendInt(nil, r.first, 10)})
 	}

@@ -48,7 +48,7 @@ func (r *restorer) writeSettings(ctx context.Context) error {
 	// all features may be used.
 	added := settings.AllGateEntries()
 
-	added = append(added, settings.RestoredPartitionsEntry(r.Plan.Partitions))
+	added = append(added, settings.RestoredPartitionsEntry(r.Plan.Partitions), settings.RestoredAtEntry(r.Now))
 	if _, ok := values[settings.IDScope]; !ok {
 		added = append(added, settings.NewIDScopeEntry())
 	}

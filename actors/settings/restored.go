@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // Settings of a hub that was restored into a log which begins at 0. They are of this log and
@@ -24,6 +25,23 @@ const (
 
 // HeldBelow is the offset of the device log at which the hub continued after its last exact restore with --hold.
 const HeldBelow = "held-below"
+
+// RestoredAt is the time of the restore that has made this log, in Unix milliseconds.
+const RestoredAt = "restored-at"
+
+// RestoredAtEntry returns the setting RestoredAt.
+func RestoredAtEntry(at time.Time) Entry {
+	return Entry{Key: RestoredAt, Value: strconv.AppendInt(nil, at.UnixMilli(), 10)}
+}
+
+// RestoredTime returns the value of RestoredAt, or the zero time.
+func (s *Settings) RestoredTime() time.Time {
+	ms, err := strconv.ParseInt(string(s.Get(RestoredAt)), 10, 64)
+	if err != nil {
+		return time.Time{}
+	}
+	return time.UnixMilli(ms).UTC()
+}
 
 // RestoredPartitions is the hub's number of partitions in this log. Earlier releases stored it only in
 // a restore, and the key keeps its name so that they leave it out of their backups.
@@ -59,7 +77,7 @@ var ErrRestoring = errors.New("the log contains a partially restored backup")
 // nor restored.
 func OfTheLog(key string) bool {
 	switch key {
-	case Restoring, RestoredPartitions, FirstOffset, FirstEventOffset, HeldBelow, Retention, TwinRetention, Setback, TopicLock:
+	case Restoring, RestoredAt, RestoredPartitions, FirstOffset, FirstEventOffset, HeldBelow, Retention, TwinRetention, Setback, TopicLock:
 		return true
 	}
 

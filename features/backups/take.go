@@ -15,7 +15,6 @@ import (
 	"github.com/gemello/gemello/persistence/backupstore"
 	"github.com/gemello/gemello/persistence/destination"
 	"github.com/gemello/gemello/persistence/disk"
-	"github.com/gemello/gemello/persistence/eventlog"
 )
 
 // take makes one backup, after those that are running or waiting.
@@ -161,12 +160,7 @@ func (t *taking) checkEarlierBackups(ctx context.Context) error {
 
 func (t *taking) owner() (backupstore.Owner, error) {
 	id, err := t.p.Actors.HubID()
-	owner := backupstore.Owner{Hub: t.p.Config.Hub, HubID: id}
-
-	if gaps := t.p.Log.Gaps(eventlog.NamesOf(owner.Hub).DeviceLog, 0); len(gaps) > 0 {
-		owner.Restored = time.UnixMilli(gaps[len(gaps)-1].Restored).UTC()
-	}
-	return owner, err
+	return backupstore.Owner{Hub: t.p.Config.Hub, HubID: id, Restored: t.p.Actors.SharedSettings().RestoredTime()}, err
 }
 
 func (t *taking) write(ctx context.Context, owner backupstore.Owner) error {

@@ -19,7 +19,7 @@ const ownerFile = "gemello-backups.json"
 type Owner struct {
 	Hub   string `json:"hub"`
 	HubID string `json:"hubId"`
-	// Restored is when the hub was last restored from an exact backup, or zero.
+	// Restored is when the hub was last restored, or zero.
 	Restored time.Time `json:"restored,omitzero"`
 }
 

@@ -44,7 +44,7 @@ func deletedMeterDoesNotWarn(l *life, f *finding) bool {
 // The next repair of a window goes back to the twins of that time.
 func lateReadingUndoesPresentTwins(p wrongRow) bool {
 	return slices.ContainsFunc(p.Events(model.Repaired), func(correction model.Event) bool {
-		return correction.Sites != nil && slices.ContainsFunc(p.Events(model.Repaired, model.Remedied, model.InputChanged), func(e model.Event) bool {
+		return correction.Sites != nil && slices.ContainsFunc(p.Events(model.Repaired, model.Remedied, model.InputChanged, model.TypeEdited), func(e model.Event) bool {
 			isLater := e.IsAfter(correction) || (e.Kind == model.InputChanged && p.mayBePending(e, correction.At))
 			return isLater && e.Sites == nil
 		})

@@ -69,7 +69,12 @@ func (s *spreading) inherit(w *doubts.Writer, o *Output) {
 	var unaccepted doubts.Set
 	for _, e := range inherited {
 		covering := accepted.Where(func(a doubts.Entry) bool { return a.Since >= e.Since && e.IsOpen() })
-		unaccepted = append(unaccepted, doubts.Set{e}.Without(covering).OnGrid(o)...)
+		for _, part := range (doubts.Set{e}).Without(covering).OnGrid(o) {
+			if part.Ends.After > e.Ends.After { // a query that ends just after the accepted window must not meet the rest
+				part.Ends.After = o.NextEnd(part.Ends.After) - 1
+			}
+			unaccepted = append(unaccepted, part)
+		}
 	}
 	w.Entries = w.Entries.With(o, unaccepted...)
 }
