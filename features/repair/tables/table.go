@@ -186,16 +186,27 @@ func (t *Table) without(parts doubts.Set) (left doubts.Set) {
 
 // Expirable reports whether the table has entries whose rows were written before a time.
 func (t *Table) Expirable(before windows.Tick) bool {
-	return slices.ContainsFunc(t.Entries, func(e doubts.Entry) bool { return e.Since < before && e.Ends.After < before })
+	return slices.ContainsFunc(t.Entries, func(e doubts.Entry) bool { return e.Since < before && e.Ends.After < before && !isAcceptedLoss(e) })
 }
+
+func isAcceptedLoss(e doubts.Entry) bool { return e.Accepted && e.LacksRows() }
 
 // Expire forgets the windows whose rows retention has deleted. Rows that were written before a time may be gone, and
 // no row is left that ends before firstRow.
+//
+// Lost rows stay as accepted. A reader may keep its rows for longer, and its repair must not take the loss for a time
+// without rows.
 func (t *Table) Expire(before, firstRow windows.Tick) {
 	gone := min(before, firstRow-1)
-	t.set(t.Entries.Changed(func(e *doubts.Entry) {
-		if e.Since < before { // otherwise a repair would write a row that is not about to expire
+	expires := func(e doubts.Entry) bool { return e.Since < before } // otherwise a repair would write a row that is not about to expire
+
+	lost := t.Entries.Where(expires).Where(doubts.Entry.LacksRows).Changed(func(e *doubts.Entry) {
+		e.Ends.Until, e.Accepted = min(e.Ends.Until, gone), true
+	})
+	rest := t.Entries.Changed(func(e *doubts.Entry) {
+		if expires(*e) {
 			e.Ends.After = max(e.Ends.After, gone)
 		}
-	}))
+	})
+	t.set(slices.Concat(lost, rest))
 }
