@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus/testutil"
+
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 // skipsInput is a core that can only skip.
@@ -16,7 +18,8 @@ func (skipsInput) Skip(int64) {}
 // A term whose commit fails leaves its gap to the next term, and retention may widen the gap meanwhile.
 func TestEachSkippedDeviceRecordIsCountedOnce(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
-	g := NewGroup(GroupOptions{Clock: func() (_, _ time.Time) { return now, now }, Logger: slog.New(slog.DiscardHandler)})
+	log, _ := logtest.Start(t, logtest.Options{})
+	g := NewGroup(GroupOptions{Log: log, Clock: func() (_, _ time.Time) { return now, now }, Logger: slog.New(slog.DiscardHandler)})
 	defer g.Close()
 	h := New(g, Options{Name: "core", Kind: KindDevices})
 
