@@ -281,7 +281,8 @@ func (h *Hub) Resumed(backup *Hub, gap Span) *Hub {
 
 	for _, r := range h.Readings {
 		wasBackedUp := slices.ContainsFunc(backup.Readings, func(b Reading) bool { return b.ID == r.ID && b.Delivered.Equal(r.Delivered) })
-		if !wasBackedUp && r.Import == "" && r.Delivered.After(gap.From) && open.Has(r.Measured) {
+		wasSentInGap := r.Import == "" && r.Delivered.After(gap.From)
+		if !wasBackedUp && wasSentInGap && open.Has(r.Measured) {
 			r.Lost, r.AfterBackup = true, true
 			resumed.Readings = append(resumed.Readings, r)
 		}
