@@ -33,7 +33,8 @@ const (
 	BaseLevel = levelLeases
 
 	// LevelSnapshots follows the levels of four features.
-	LevelSnapshots = BaseLevel + 5
+	LevelSnapshots   = BaseLevel + 5
+	LevelCorrections = LevelSnapshots + 1
 )
 
 // levelOf returns the level of a member's build.
@@ -143,6 +144,12 @@ func gates(added []Gate) []gate {
 		closed:  "pipelines write no snapshots, so open windows still need all of their input",
 		opened:  "pipelines can now write snapshots of their state",
 		tooOld:  "the snapshots of this hub's pipelines, and cannot take over partitions",
+	}, {
+		feature: "corrections of the past", level: LevelCorrections,
+		setting: settings.CorrectionsReady,
+		closed:  "readings cannot be corrected, and tags have no periods",
+		opened:  "readings can now be corrected, and tags have periods",
+		tooOld:  "this hub's twins and readings, and cannot take over partitions",
 	}}
 	for _, g := range added {
 		all = append(all, gate{

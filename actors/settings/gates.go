@@ -43,6 +43,9 @@ const (
 	// SnapshotsReady allows snapshots of pipeline state, and the other records that came with them. An
 	// earlier build cannot read a checkpoint that names a snapshot, and needs the input that a snapshot releases.
 	SnapshotsReady = "snapshots-ready"
+	// CorrectionsReady allows corrected readings, the periods of tags, the type's name in readings, and repairs with
+	// reference data. An earlier build cannot read such twins and readings, and would show voided readings.
+	CorrectionsReady = "corrections-ready"
 )
 
 const levelReady = "level-ready/"
@@ -51,7 +54,10 @@ const levelReady = "level-ready/"
 func LevelReady(level int) string { return levelReady + strconv.Itoa(level) }
 
 func gateKeys() []string {
-	return []string{EventNumbers, SinksReady, GraphsReady, EdgeReady, UpdatesReady, ActivityReady, LatestReady, AlarmsReady, MQTTReady, IdentityReady, ProtectionsReady, SnapshotsReady}
+	return []string{
+		EventNumbers, SinksReady, GraphsReady, EdgeReady, UpdatesReady, ActivityReady, LatestReady, AlarmsReady, MQTTReady,
+		IdentityReady, ProtectionsReady, SnapshotsReady, CorrectionsReady,
+	}
 }
 
 // GateEntry returns the setting that opens a gate.
