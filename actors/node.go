@@ -197,6 +197,7 @@ func (n *Node) start(ctx, feeds context.Context, adopt bool) error {
 	o.ActivityReady = func() bool { return n.settings.Has(settings.ActivityReady) }
 	o.BindsPasswords = func() bool { return n.settings.Has(settings.ProtectionsReady) }
 	o.StoresRefusals = n.storesRefusals
+	o.CorrectionsReady = func() bool { return n.settings.Has(settings.CorrectionsReady) }
 	n.Registry = registry.New(o)
 	n.followLatest()
 	n.openPipelines(feeding[1])

@@ -9,9 +9,10 @@ import (
 // Versions of the stored forms (docs/internals/formats/device-state.md). A number is never
 // used again for another layout.
 const (
-	identityFormat = 2
-	changeFormat   = 1
-	twinFormat     = 1
+	identityFormat  = 2
+	changeFormat    = 1
+	twinFormat      = 1
+	twinWithHistory = 2 // only for a twin that has a history of tags, because earlier builds cannot read it
 )
 
 // decoder reads stored bytes; the first fault sticks. Strings refer to one copy
@@ -244,7 +245,12 @@ func (t Twin) MarshalBinary() ([]byte, error) { return t.AppendBinary(nil) }
 
 // AppendBinary appends the stored form of the twin.
 func (t *Twin) AppendBinary(dst []byte) ([]byte, error) {
-	dst = append(dst, twinFormat)
+	format := byte(twinFormat)
+	if t.history != "" {
+		format = twinWithHistory
+	}
+
+	dst = append(dst, format)
 	dst = binary.AppendUvarint(dst, uint64(t.Version))
 	dst = binary.AppendUvarint(dst, uint64(t.Changes))
 	dst = appendText(dst, t.ModelID)
@@ -252,14 +258,15 @@ func (t *Twin) AppendBinary(dst []byte) ([]byte, error) {
 		dst = binary.AppendUvarint(dst, uint64(s.Version))
 		dst = s.root.append(dst, 0, 0)
 	}
-	return dst, nil
+	return append(dst, t.history...), nil
 }
 
 // UnmarshalBinary reads what AppendBinary wrote. The error wraps ErrCorrupt.
 func (t *Twin) UnmarshalBinary(b []byte) error {
 	d := decoder{in: string(b)}
 	var got Twin
-	if v := d.byte(); v != twinFormat {
+	format := d.byte()
+	if format != twinFormat && format != twinWithHistory {
 		d.fail()
 	}
 	got.Version = d.positive()
@@ -274,7 +281,8 @@ func (t *Twin) UnmarshalBinary(b []byte) error {
 			d.fail()
 		}
 	}
-	if d.bad || d.in != "" {
+	got.history = d.in
+	if d.bad || (got.history != "") != (format == twinWithHistory) {
 		return fmt.Errorf("cannot decode a stored device twin (%d bytes): %w", len(b), ErrCorrupt)
 	}
 	*t = got

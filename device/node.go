@@ -29,6 +29,37 @@ func (n *node) find(key string) (int, bool) {
 	return slices.BinarySearchFunc(n.children, key, func(k node, key string) int { return strings.Compare(k.key, key) })
 }
 
+// json returns the value as JSON.
+func (n *node) json() string {
+	if n.object {
+		return string(n.appendMembers(nil, ""))
+	}
+	return n.raw
+}
+
+// memberJSON returns the JSON of a member, which is null if the member is missing.
+func (n *node) memberJSON(key string) string {
+	if i, found := n.find(key); found {
+		return n.children[i].json()
+	}
+	return nullText
+}
+
+// millis returns the time of the last change in Unix milliseconds, or 0 if there was none.
+func (n *node) millis() int64 { return max(ticksTime(n.at).UnixMilli(), 0) }
+
+// namesOf returns the names of the members of some objects, in order and each once.
+func namesOf(objects ...*node) (names []string) {
+	for _, n := range objects {
+		for i := range n.children {
+			names = append(names, n.children[i].key)
+		}
+	}
+
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
 // measure sets an object's size from its members.
 func (n *node) measure() {
 	n.size, n.text = 0, 2

@@ -17,8 +17,10 @@ import (
 //	[1767348000000,{"temperature":21.0}]   a reading, with its time
 //	[0,{"rssi":-70},["temperature"]]       a reading with [Reading.Unfit]
 //	[0,{"rssi":-70,"power":true},[],2]     a reading with [Reading.FirstField]
+//	[0,{"power":true},[],1,"plug"]         a reading with [Reading.Type]
 //	"the payload is not CSV"               why a part of the message, or all of it, cannot be read
 //	[]                                     the message has no events
+//	{"original":"[0,{\"power\":false}]\n"}  the last line if the owner has corrected the readings
 type Readings []byte
 
 // NoReadings is the content of [Readings] for a message without events.
@@ -39,6 +41,8 @@ type Reading struct {
 	// FirstField is the place among the members of JSON, counted from 1, at which the type's fields
 	// begin. It is 0 if the reading has no field with a value, or does not say which members are fields.
 	FirstField int
+	// Type is the name of the device type that has made the reading. Earlier releases have stored no name.
+	Type []byte
 }
 
 // UnfitFields yields the names in Unfit.
@@ -76,13 +80,19 @@ func (r Readings) AppendReading(one Reading) Readings {
 	}
 	r = append(strconv.AppendInt(append(r, '['), one.Time, 10), ',')
 	r = append(r, one.JSON...)
+
+	hasPlace := one.FirstField > 0 || len(one.Type) > 0
 	if len(one.Unfit) > 0 {
 		r = append(append(r, ','), one.Unfit...)
-	} else if one.FirstField > 0 {
+	} else if hasPlace {
 		r = append(r, ",[]"...)
 	}
-	if one.FirstField > 0 {
+
+	if hasPlace {
 		r = strconv.AppendInt(append(r, ','), int64(one.FirstField), 10)
+	}
+	if len(one.Type) > 0 { // the name of a type needs no escapes
+		r = append(append(append(r, ',', '"'), one.Type...), '"')
 	}
 	return append(r, ']', '\n')
 }
@@ -91,7 +101,7 @@ func (r Readings) AppendReading(one Reading) Readings {
 func (r Readings) All() iter.Seq[Reading] {
 	return func(yield func(Reading) bool) {
 		for line := range bytes.Lines(r) {
-			if string(line) != NoReadings && !yield(parseReading(line)) {
+			if isReading := string(line) != NoReadings && line[0] != '{'; isReading && !yield(parseReading(line)) {
 				return
 			}
 		}
@@ -100,11 +110,57 @@ func (r Readings) All() iter.Seq[Reading] {
 
 // Single returns the reading of a message that has one reading and no error.
 func (r Readings) Single() (Reading, bool) {
-	if len(r) == 0 || r[0] != '[' || bytes.IndexByte(r, '\n') != len(r)-1 {
+	end := bytes.IndexByte(r, '\n') + 1
+	hasMore := end < len(r) && r[end] != '{'
+	if end == 0 || r[0] != '[' || hasMore {
 		return Reading{}, false
 	}
-	one := parseReading(r)
+
+	one := parseReading(r[:end])
 	return one, one.Error == nil
+}
+
+// TypeErrorPrefix begins an error of a driver, and is followed by the name of the type and a colon.
+const TypeErrorPrefix = "the type "
+
+// Type returns the name of the type that has made the readings, or "" if they do not say.
+func (r Readings) Type() string {
+	for one := range r.Original().All() {
+		if text, ok := bytes.CutPrefix(one.Error, []byte(`"`+TypeErrorPrefix)); ok {
+			name, _, _ := bytes.Cut(text, []byte(":"))
+			return string(name)
+		}
+		if one.Error == nil {
+			return string(one.Type)
+		}
+	}
+	return ""
+}
+
+const originalPrefix = `{"original":`
+
+// CorrectedFrom marks the readings as a correction of the readings that a driver has made, which may be empty.
+func (r Readings) CorrectedFrom(original Readings) Readings {
+	if len(r) == 0 {
+		r = append(r, NoReadings...)
+	}
+	return append(appendString(append(r, originalPrefix...), string(original)), '}', '\n')
+}
+
+// IsCorrected reports whether the owner has voided or corrected any of the readings.
+func (r Readings) IsCorrected() bool { return bytes.HasSuffix(r, []byte("\"}\n")) }
+
+// IsVoided reports whether the owner has voided the whole message.
+func (r Readings) IsVoided() bool { return bytes.HasPrefix(r, []byte(NoReadings+originalPrefix)) }
+
+// Original returns the readings without the owner's corrections.
+func (r Readings) Original() Readings {
+	if !r.IsCorrected() {
+		return r
+	}
+
+	_, text, _ := bytes.Cut(r[:len(r)-len("\"}\n")], []byte("\n"+originalPrefix+`"`))
+	return jsonscan.AppendUnescaped(nil, text)
 }
 
 // maxTimeDigits covers the times up to the year 5138, and keeps them far from an overflow.
@@ -119,12 +175,27 @@ func parseReading(line []byte) (r Reading) {
 		r.Time = 10*r.Time + int64(line[i]-'0')
 	}
 	if line[0] == '[' && len(line) >= i+len(",{}]\n") && line[i] == ',' && bytes.HasSuffix(line, []byte("]\n")) {
-		r.JSON, r.Unfit, r.FirstField = cutMarks(line[i+1 : len(line)-2])
+		var rest []byte
+		rest, r.Type = cutType(line[i+1 : len(line)-2])
+		r.JSON, r.Unfit, r.FirstField = cutMarks(rest)
 	}
 	if !bytes.HasSuffix(r.JSON, []byte("}")) {
 		return Reading{Error: []byte(`"the stored reading is malformed"`)}
 	}
 	return r
+}
+
+// cutType takes the name of the type from the end of a reading's elements.
+func cutType(text []byte) (rest, name []byte) {
+	last := len(text) - 1
+	if text[last] != '"' {
+		return text, nil
+	}
+
+	if at := bytes.LastIndexByte(text[:last], '"'); at > 1 && text[at-1] == ',' {
+		return text[:at-1], text[at+1 : last]
+	}
+	return text, nil
 }
 
 // cutMarks splits the elements of a reading that follow its time. It reads from the end, which spares it

@@ -1,6 +1,8 @@
 package device
 
-import "time"
+import (
+	"time"
+)
 
 // Audit says who asked for a change. It travels in the headers of the change's
 // device-log record and never holds a secret.
@@ -61,6 +63,14 @@ type TwinChange struct {
 	// IfMatch is the twin etag that the change depends on; "" and "*" match all.
 	IfMatch string
 	Audit   Audit
+
+	// Since, unless it is zero, is the time from which the tags of the patch hold. With Until, they hold only
+	// before that time, and the present tags stay.
+	Since, Until time.Time
+	// KeepsHistory starts the history of the tags, which earlier releases cannot read. Created is when the
+	// twin's owner was created. The devices core sets both.
+	KeepsHistory bool
+	Created      time.Time
 }
 
 // Ref names the entity whose twin is to change.

@@ -49,7 +49,7 @@ func (s *Stored) Section(name SectionName) (v StoredValue, ok bool) {
 
 // begin finds the first section.
 func (s *Stored) begin() bool {
-	if len(s.in) == 0 || s.in[0] != twinFormat {
+	if len(s.in) == 0 || (s.in[0] != twinFormat && s.in[0] != twinWithHistory) {
 		return false
 	}
 	r := storedReader{s.in, 1}

@@ -42,6 +42,8 @@ type Twin struct {
 	ModelID string
 
 	Tags, Desired, Reported Section
+
+	history string // an encoded tagHistory, or empty
 }
 
 // Section is one of a twin's documents.
@@ -139,10 +141,22 @@ func (t *Twin) Apply(c *TwinChange, at time.Time) (DesiredChange, error) {
 	if err != nil {
 		return DesiredChange{}, err
 	}
-	if c.Replace {
-		return t.replaceService(p, at)
+	if !c.Since.IsZero() {
+		return t.backdate(p, c, at)
 	}
-	return t.applyService(p, at)
+
+	before := *t
+	apply := (*Twin).applyService
+	if c.Replace {
+		apply = (*Twin).replaceService
+	}
+
+	change, err := apply(t, p, at)
+	keepsHistory := c.KeepsHistory || t.history != ""
+	if err == nil && keepsHistory && t.Tags.Version != before.Tags.Version {
+		t.noteTags(&before, c.Created, at)
+	}
+	return change, err
 }
 
 func (t *Twin) applyService(p servicePatch, at time.Time) (DesiredChange, error) {

@@ -95,7 +95,7 @@ func (c *carrier) key(x syntax.Expr) int {
 // name returns an unused column name. Names appear in errors and in explain, so they are the
 // user's own text.
 func (c *carrier) name(text string) string {
-	base := c.prefix + syntax.Clip(strings.NewReplacer(syntax.TwinColumn, syntax.TwinText, syntax.MeasuredColumn, syntax.MeasuredText).Replace(text))
+	base := c.prefix + syntax.Clip(strings.NewReplacer(syntax.TwinColumn, syntax.TwinText, syntax.TagsColumn, syntax.TagsText, syntax.MeasuredColumn, syntax.MeasuredText).Replace(text))
 	name := base
 	for n := 2; name == "" || c.names[strings.ToLower(name)]; n++ {
 		name = base + " " + decimal(n)

@@ -201,7 +201,8 @@ type compilation struct {
 	formulas     int      // of that block: see maxFormulas
 	shortcutWork int      // which does not count in work
 	hasHold      bool     // a query of the script has HOLD
-	role         Role     // of an [Expression]
+	isExpression bool     // the script stands for an [Expression]
+	role         Role     // of that expression
 	creationTime bool     // see Query.ReadsCreationTime
 	newerRules   []string // see Query.NewerRules
 

@@ -66,6 +66,8 @@ type compiler struct {
 	holds bool
 	// inside is set within the argument of an aggregate.
 	inside bool
+	// inTimestamp is set within TIMESTAMP BY.
+	inTimestamp bool
 	// aliases are the select items that HAVING may name.
 	aliases map[string]syntax.Expr
 	busy    map[string]bool // aliases being resolved
@@ -198,6 +200,10 @@ func (c *compiler) columnRef(x *syntax.ColumnRef) (code, error) {
 		c.hintAtTwin(x, f)
 	}
 	i := c.field(f)
+	if isTags(f.path) {
+		return c.datedTag(x, i), nil
+	}
+
 	column := code{eval: func(e *Env) windows.Value { return e.values[e.index[i]] }, column: i + 1}
 	if x.OrRecord {
 		return c.columnOrRecord(x, column)

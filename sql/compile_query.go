@@ -97,7 +97,9 @@ func (c *compiler) query(s *syntax.Select) {
 	}
 	if s.From.Timestamp != nil {
 		c.refuseAppliedTime(s.From)
+		c.inTimestamp = true
 		q.Timestamp, q.TimeColumn = c.compileExpr(s.From.Timestamp), c.timeColumn(s.From.Timestamp)
+		c.inTimestamp = false
 		q.timeReadsTwin = q.ReadsTwin() // of the other clauses, only APPLY has been compiled
 		if len(s.From.Over) == 0 {
 			c.follows(windows.Rules5, "an event time that is ahead of its arrival does not advance the watermark")

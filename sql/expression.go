@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strings"
@@ -40,7 +41,7 @@ func CompileExpression(text, source string, role Role, rules windows.Rules) (*Ex
 		return nil, tooNew
 	}
 	if fault == nil {
-		fault = refuseState(x)
+		fault = cmp.Or(refuseState(x), refuseTags(x))
 	}
 	if fault != nil {
 		return nil, fault
@@ -128,7 +129,7 @@ func isArithmetic(x syntax.Expr) bool {
 // compileAlone compiles one SELECT without steps, and returns its first fault.
 func compileAlone(s syntax.Select, role Role, rules windows.Rules) (*Query, *syntax.Error) {
 	u := newCompilation(&Options{PartitionKey: NoKey, Rules: rules})
-	u.numericTexts, u.role = rules.OrNewest() >= windows.Rules5, role
+	u.numericTexts, u.isExpression, u.role = rules.OrNewest() >= windows.Rules5, true, role
 	queries := u.output(&s, 0)
 	switch {
 	case u.tooComplex != nil:

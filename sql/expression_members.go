@@ -28,7 +28,7 @@ func memberName(x syntax.Expr) string {
 	case !ok:
 	case len(c.Path) == 2 && syntax.EqualNames(c.Path[0], "payload"):
 		return c.Path[1]
-	case len(c.Path) == 1 && !IsBuiltin(c.Path[0]) && c.Path[0] != syntax.TwinColumn && c.Path[0] != syntax.MeasuredColumn:
+	case len(c.Path) == 1 && !IsBuiltin(c.Path[0]) && !isTwin(c.Path) && c.Path[0] != syntax.MeasuredColumn:
 		return c.Path[0]
 	}
 	return ""

@@ -197,6 +197,9 @@ func (q *Query) Needs() Needs {
 			if isTwin(f.path) {
 				needs |= NeedsModule
 			}
+			if isTags(f.path) { // they tell which of the devices with that ID has sent the message
+				needs |= NeedsArrival | NeedsPosition
+			}
 		case builtinDevice, builtinHubDevice:
 		case builtinModule:
 			needs |= NeedsModule

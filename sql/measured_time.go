@@ -61,11 +61,14 @@ func (c *compiler) measuredField(x *syntax.ColumnRef, path []string) (field, err
 	return field{path: []string{syntax.MeasuredText}, builtin: builtinMeasured, byWindow: byWindow}, nil
 }
 
-// afterAlias returns the path that follows the name of a source. There, $time is the built-in column,
-// although the lexer has taken it for a member. Under earlier rules, it stays a member.
+// afterAlias returns the path that follows the name of a source. There, $time and $tags are the built-in columns,
+// although the lexer has taken them for members. Under earlier rules, they stay members.
 func (u *compilation) afterAlias(path []string) []string {
 	if len(path) == 2 && strings.EqualFold(path[1], syntax.MeasuredText) && u.follows(windows.Rules5, "$time after the name of a source is the time of measurement") {
 		return []string{syntax.MeasuredColumn}
+	}
+	if strings.EqualFold(path[1], syntax.TagsText) && u.follows(windows.Rules7, "$tags after the name of a source has the tags of the sender") {
+		return append([]string{syntax.TagsColumn}, path[2:]...)
 	}
 	return path[1:]
 }

@@ -73,6 +73,8 @@ func (c *compiler) planName(x *syntax.ColumnRef) string {
 		return syntax.PathText(x.Path)
 	}
 	switch {
+	case isTags(f.path):
+		return f.text() + c.eventTimePlan()
 	case isTwin(f.path), f.builtin == builtinMeasured:
 	case c.devices && f.builtin >= builtinHubDevice:
 		return "IoTHub." + f.text()

@@ -130,7 +130,7 @@ func NewScanner(queries ...*Query) *Scanner {
 
 func (s *Scanner) add(f *field, slot int32) {
 	if isTwin(f.path) {
-		s.twins = append(s.twins, twinSlot{slot, f.path[1:]})
+		s.twins = append(s.twins, twinSlot{slot, twinPathOf(f.path)})
 		return
 	}
 	if f.builtin != noBuiltin {

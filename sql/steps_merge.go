@@ -164,7 +164,7 @@ func selectedColumn(s *syntax.Select, x *syntax.ColumnRef, st *step) (syntax.Exp
 	case len(stars) > 0:
 		return syntax.Correct(first, firstOfAll(stars...)), nil
 	}
-	if b := builtinOf(name, st.table); b == builtinPartition || st.table && b != noBuiltin || (name == syntax.TwinColumn || x.Path[0] == syntax.MeasuredColumn) && len(s.Group) == 0 && s.Input == nil {
+	if b := builtinOf(name, st.table); b == builtinPartition || st.table && b != noBuiltin || (syntax.IsTwinColumn(name) || x.Path[0] == syntax.MeasuredColumn) && len(s.Group) == 0 && s.Input == nil {
 		return x, nil
 	}
 	if x.NamesSource {

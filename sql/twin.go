@@ -14,15 +14,17 @@ import (
 
 const twinSections = "$twin.tags, $twin.properties.desired or $twin.properties.reported"
 
-func isTwin(path []string) bool { return len(path) > 0 && path[0] == syntax.TwinColumn }
+func isTwin(path []string) bool { return len(path) > 0 && syntax.IsTwinColumn(path[0]) }
 
 // twinField checks a twin column, and spells its section in lower case.
 func (c *compiler) twinField(x *syntax.ColumnRef, path []string) (field, error) {
-	if !c.devices {
-		return field{}, syntax.ErrorAt(x.Pos, "", "$twin is only available in a query that reads FROM devices; to read a payload field of that name, write [$twin]")
-	}
-	if c.o.Messages {
-		return field{}, syntax.ErrorAt(x.Pos, "", "$twin is not available in a pipeline module; join reference data instead")
+	switch name := syntax.QuoteName(path[0]); {
+	case !c.devices:
+		return field{}, syntax.ErrorAt(x.Pos, "", "%s is only available in a query that reads FROM devices; to read a payload field of that name, write [%[1]s]", name)
+	case c.o.Messages:
+		return field{}, syntax.ErrorAt(x.Pos, "", "%s is not available in a pipeline module; join reference data instead", name)
+	case isTags(path):
+		return c.tagsField(x, path)
 	}
 	path = slices.Clone(path)
 	section := func(i int, names ...string) bool {
@@ -65,12 +67,17 @@ func (c *compiler) hintAtTwin(x *syntax.ColumnRef, f field) {
 	}
 	text = syntax.ClipTo(text, 80)
 
-	w := syntax.WarningAt(x.Pos, text+" reads the message's payload, not the device twin; write $twin."+text+" for the twin, or payload."+text+" if you mean the payload")
+	twin := syntax.TwinText + "." + text
+	if isTag && c.hasDatedTags() {
+		twin = syntax.TagsText + text[len("tags"):]
+	}
+
+	w := syntax.WarningAt(x.Pos, text+" reads the message's payload, not the device twin; write "+twin+" for the twin, or payload."+text+" if you mean the payload")
 	w.SuggestsTwinTag = isTag
 	c.addWarning(w)
 }
 
-// ReadsTwin reports whether the query itself has a $twin column.
+// ReadsTwin reports whether the query itself has a $twin or $tags column.
 func (q *Query) ReadsTwin() bool {
 	return slices.ContainsFunc(q.fields, func(f field) bool { return isTwin(f.path) })
 }
@@ -86,6 +93,8 @@ func Tags(queries ...*Query) (tags [][]string) {
 		for _, f := range leaf.fields {
 			path := f.path
 			switch {
+			case isTags(path):
+				path = append([]string{"tags"}, path[1:]...)
 			case isTwin(path):
 				path = path[1:]
 			case len(path) > 0 && CarriesTwins(leaf.Source):
@@ -124,7 +133,8 @@ func (s *Scanner) SetTwin(columns []windows.Value) {
 }
 
 // TwinPaths returns the paths of the twin columns that the scanner's queries read, such as tags and
-// site. The sections are in lower case. An empty path stands for the whole twin.
+// site. The sections are in lower case. An empty path stands for the whole twin. The path of a
+// $tags column begins with [syntax.TagsText], and its value must be a timeline: see package twinpath.
 func (s *Scanner) TwinPaths() [][]string {
 	paths := make([][]string, len(s.twins))
 	for i := range s.twins {

@@ -26,9 +26,11 @@ const (
 	// Rules6 adds repairs, keeps a chain from counting a corrected row again, and lets a chain follow
 	// any System.Timestamp().
 	Rules6 Rules = 6
+	// Rules7 adds $tags, which was a member of the payload after the name of a source.
+	Rules7 Rules = 7
 
 	// NewestRules is the newest version that this build knows.
-	NewestRules = Rules6
+	NewestRules = Rules7
 )
 
 // OrNewest returns r, or NewestRules if r is zero.

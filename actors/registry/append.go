@@ -34,6 +34,9 @@ func (reg *Registry) Submit(ctx context.Context, kind, deviceID string, body []b
 	if reg.storesRefusals() {
 		r.Headers = append(r.Headers, eventlog.Header{Key: device.HeaderRefusalList, Value: []byte(devices.RefusalListOf(headers))})
 	}
+	if mayChangeTags(kind) && reg.KeepsTagHistory() {
+		r.Headers = append(r.Headers, eventlog.Header{Key: device.HeaderTagHistory, Value: []byte("true")})
+	}
 	reg.append(ctx, r, func(err error) {
 		if err == nil {
 			if reg.group.Owners != nil {

@@ -47,6 +47,8 @@ type Options struct {
 	ProvisioningReady func() bool
 	// StoresRefusals reports whether all nodes store why they refuse a request; nil: they do.
 	StoresRefusals func() bool
+	// CorrectionsReady reports whether all nodes read the history of tags; nil: they do.
+	CorrectionsReady func() bool
 	// ActivityReady reports whether all nodes read activity records; nil: they do.
 	ActivityReady func() bool
 	// Sealer seals the registry passwords of edge deployments; nil: they are stored as they are.

@@ -39,6 +39,8 @@ func Requests() []RequestType {
 		RequestOf[getRevocations]("registry.revocations"),
 		RequestOf[getBlocked]("registry.blocked"),
 		RequestOf[getChangedTwins]("registry.changed-twins"),
+		RequestOf[getRemains]("registry.remains"),
+		RequestOf[hasOldRemains]("registry.old-remains"),
 	}
 }
 

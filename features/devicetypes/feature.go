@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/features/devicetypes/intake"
 	"github.com/gemello/gemello/features/devicetypes/reread"
 	"github.com/gemello/gemello/features/devicetypes/typeapi"
+	"github.com/gemello/gemello/features/history/deletions"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/groups"
 	"github.com/gemello/gemello/internal/pause"
@@ -47,13 +48,15 @@ func open(p *hub.Parts, exports *Exports) (*hub.Hooks, error) {
 	in := intake.New(intake.Options{
 		Types: types.Current, Twins: p.Actors.Registry, Values: p.Actors.Registry, Run: engine.Run, Now: p.Log.Now, Sleep: pause.For,
 		CacheBytes: max(p.Memory.Shares.Total/16, 8<<20), Registerer: p.Registerer,
-		Upgraded: func() bool { return shared.Has(settings.SnapshotsReady) },
+		Upgraded:   func() bool { return shared.Has(settings.SnapshotsReady) },
+		NamesTypes: func() bool { return shared.Has(settings.CorrectionsReady) },
 	})
 	p.Actors.SetDrivers(in)
 	r := reports{p.Actors, types, in}
 	rereads := reread.New(reread.Options{
 		Settings: shared, Catalog: types, Fleet: p.Actors.Registry, Past: p.Past, Rewriter: p.Rewriter, Functions: engine, Sleep: pause.For,
 		Registerer: p.Registerer,
+		NamesTypes: func() bool { return shared.Has(settings.CorrectionsReady) },
 		Ready:      func() error { return p.Actors.CheckLevel(actors.LevelSnapshots, "rereads of stored messages") },
 	})
 	p.Rewriter.Attach(rereads.Lead, rereads.Overlay)
@@ -87,10 +90,18 @@ func open(p *hub.Parts, exports *Exports) (*hub.Hooks, error) {
 	}, nil
 }
 
-// follow passes on the changes of types until ctx ends.
+// follow passes on the changes of types, and the deletions from the history, until ctx ends.
 func follow(ctx context.Context, types *catalog.Catalog, in *intake.Intake, node *actors.Node) {
 	known := types.Current()
+	deleted, forgotten := deletions.NewStore(node.SharedSettings()), int64(0)
+
 	types.Follow(ctx, func(s *catalog.Set) {
+		set, _ := deleted.Known() // queries report the error
+		for _, d := range set.After(forgotten) {
+			in.Forget(d.Device)
+			forgotten = d.Stamp
+		}
+
 		in.TypesChanged(s)
 		if len(s.Limits)+len(known.Limits) > 0 && !slices.Equal(s.Entries, known.Entries) {
 			node.LimitsChanged()

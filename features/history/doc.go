@@ -10,6 +10,7 @@
 //   - historyapi, statusapi and editapi, which have the routes of the admin API
 //   - importfile, which reads the files that users import
 //   - deletions, which stores whose past is deleted, and the record kind forget in actors/partition/devices
+//   - corrections and amend, which void and correct readings, and backdate tags
 //   - witness, which notes what a repair must know about a source's topic to tell what the source has lost
 //   - rewrite, which replaces the readings of stored messages
 //   - running, which lists and cancels queries

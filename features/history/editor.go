@@ -12,12 +12,14 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/features/history/corrections"
 	"github.com/gemello/gemello/features/history/deletions"
 	"github.com/gemello/gemello/features/history/editapi"
 	"github.com/gemello/gemello/features/history/recorder"
 	"github.com/gemello/gemello/features/history/rowfile"
 	"github.com/gemello/gemello/features/history/witness"
 	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
 )
@@ -32,12 +34,23 @@ const (
 // dropInterval is how often the node that records looks for deletions that hide nothing any more.
 const dropInterval = time.Hour
 
+const (
+	// timesTimeout leaves a deletion most of the time of its request.
+	timesTimeout = 12 * time.Second
+	// copiesLast is how long alarms can have values of a deleted device, which backups leave out.
+	copiesLast = 8 * 24 * time.Hour
+)
+
 // editor implements [editapi.Editor].
 type editor struct {
 	p       *hub.Parts
 	deleted *deletions.Store
 	keeper  *keeper // nil if the node has no history
 	whyOff  string
+
+	reader      history.Reader // hides deleted rows
+	corrections *corrections.Store
+	types       func() pastsql.Types
 }
 
 // Delete works without a history too, because queries then read the log.
@@ -53,10 +66,46 @@ func (e editor) Delete(ctx context.Context, id string, by device.Audit) (editapi
 	if err != nil {
 		return editapi.Deleted{}, err
 	}
-	if err := e.deleted.Add(ctx, id, at.UnixMilli(), by); err != nil {
+	if err := e.deleted.Add(ctx, id, at.UnixMilli(), e.timesOf(ctx, id, at), by); err != nil {
 		return editapi.Deleted{}, fmt.Errorf("the latest values of device %s were deleted, but its history may still be visible; repeat the deletion: %w", id, err)
 	}
+
+	err = cmp.Or(e.deleted.NoteHidden(ctx, id, at.UnixMilli(), e.p.Past.Now().UnixMilli()), e.corrections.Forget(ctx, id))
+	if types := e.types(); types != nil && err == nil {
+		err = types.Forget(ctx, id)
+	}
+	if err != nil {
+		return editapi.Deleted{}, fmt.Errorf("the history of device %s was deleted, but its corrections or examples may be left; repeat the deletion: %w", id, err)
+	}
 	return editapi.Deleted{DeviceID: id, Through: at.UTC(), Registered: registered}, nil
+}
+
+// timesOf returns the times of the rows that a deletion is about to hide, or nil if they cannot be read in time.
+// A damaged file must not prevent an erasure.
+func (e editor) timesOf(ctx context.Context, id string, through time.Time) *deletions.Collector {
+	ctx, cancel := context.WithTimeout(ctx, timesTimeout)
+	defer cancel()
+
+	f := history.Filter{To: through.UnixMilli() + 1, Keys: []string{id}, Columns: history.Key | history.Time | history.Properties | history.Readings}
+	snapshot, err := e.reader.Open(ctx, history.Devices, f)
+	if err != nil {
+		return nil
+	}
+	defer snapshot.Close()
+
+	times := &deletions.Collector{}
+	for _, part := range snapshot.Parts {
+		err := part.Scan(ctx, func(b *history.Batch) error {
+			for i := range b.Len {
+				times.Add(new(b.Row(i)))
+			}
+			return nil
+		})
+		if err != nil {
+			return nil
+		}
+	}
+	return times
 }
 
 // Import implements [editapi.Editor].
@@ -168,7 +217,13 @@ func (k *keeper) forgettable(ctx context.Context, done []deletions.Deletion, now
 	if err != nil {
 		return nil, err
 	}
-	var matters int64 // for how many milliseconds
+	// Backups leave out the device's former twins, which the twin history keeps for twice the log's retention.
+	log, err := keeps(ctx, k.p, k.topics, history.Devices)
+	if err != nil {
+		return nil, err
+	}
+	matters := max(2*log.Log.Milliseconds(), copiesLast.Milliseconds())
+
 	for i := range pipelines {
 		for _, topic := range pipelines[i].Results {
 			kept, err := keeps(ctx, k.p, k.topics, topic)

@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/actors/lead"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/features/history/corrections"
 	"github.com/gemello/gemello/features/history/deletions"
 	"github.com/gemello/gemello/features/history/editapi"
 	"github.com/gemello/gemello/features/history/manifest"
@@ -65,12 +66,13 @@ func open(p *hub.Parts, exports *Exports, needs Needs, adapt func(*recorder.Opti
 	}
 	reason := whyOff(p)
 	registry := topics.NewRegistry(p.Actors.SharedSettings(), p.Log, p.Config.Hub, reason)
-	rewriting := &rewriter{p: p}
+	rewriting := &rewriter{p: p, corrections: corrections.NewStore(p.Actors.SharedSettings())}
 	hooks := &hub.Hooks{Histories: registry, Rewriter: rewriting}
 	var state statusapi.History = off(reason)
 	reading := reader.Options{
 		Log: p.Log, Hub: p.Config.Hub, CacheBytes: memoryShare(p), Facts: witness.Store{Settings: p.Actors.SharedSettings()}.Load,
 		Setback: func() windows.Span { return setback.Lost(p.Actors.SharedSettings()) }, Overlay: rewriting.correct,
+		Corrections: rewriting.corrections.Known,
 	}
 	edit := editor{p: p, deleted: deletions.NewStore(p.Actors.SharedSettings()), whyOff: reason}
 	location := ""
@@ -92,6 +94,9 @@ func open(p *hub.Parts, exports *Exports, needs Needs, adapt func(*recorder.Opti
 	} else {
 		hooks.Run = func(ctx context.Context) { watchInputs(ctx, p) }
 		warnOfUnusedFolder(p, nil)
+		if !p.IsGateway() {
+			p.Lead(lead.Job{Name: "rereads", Run: rewriting.lead, OnPartitionZero: true})
+		}
 	}
 	queries, err := openQueries(p, needs, reader.Hiding{Reader: reader.New(reading), Deleted: edit.deleted.Load}, registry, location, filepath.Join(scratch, "queries"))
 	if err != nil {
@@ -100,9 +105,13 @@ func open(p *hub.Parts, exports *Exports, needs Needs, adapt func(*recorder.Opti
 	hooks.Past, exports.keeper = queries, edit.keeper
 	rewriting.Reader, rewriting.Pace = queries.Reader, queries.Budget.Pace
 	rewriting.Facts, rewriting.Announce = witness.Store{Settings: p.Actors.SharedSettings()}, rewriting.announce
+	rewriting.amendments = newAmendments(p, needs, queries, rewriting)
+	edit.reader, edit.corrections, edit.types = queries.Reader, rewriting.corrections, needs.Types
+
 	hooks.Calls = append(calls(p.Node, edit.keeper), queries.Running.Calls()...)
 	hooks.AdminRoutes = func(a *api.Admin) []rest.Route {
-		return slices.Concat(queries.Routes(a), statusapi.Routes(state, a.Endless), editapi.Routes(editapi.Options{Editor: edit, Types: needs.Types(), Now: queries.Options.Now, Endless: a.Endless}))
+		edits := editapi.Routes(editapi.Options{Editor: edit, Types: needs.Types(), Now: queries.Options.Now, Endless: a.Endless})
+		return slices.Concat(queries.Routes(a), statusapi.Routes(state, a.Endless), edits, rewriting.amendments.Routes(a.Endless))
 	}
 	return hooks, nil
 }
@@ -129,7 +138,7 @@ func openKeeper(p *hub.Parts, needs Needs, registry *topics.Registry, deleted *d
 	k.role = p.Lead(lead.Job{Name: "history", Run: func(ctx context.Context) { k.lead(ctx, rewriting) }})
 	o := recorder.Options{
 		Log: p.Log, Hub: p.Config.Hub, Store: k.store, Sources: k.sources, Deleted: deleted.Known, MaxBytes: int64(p.Config.History.MaxBytes),
-		Announce: k.announceImport, Overlay: rewriting.correct, Facts: witness.Store{Settings: p.Actors.SharedSettings()}.Load,
+		Announce: k.announceImport, Overlay: rewriting.correctCopy, Facts: witness.Store{Settings: p.Actors.SharedSettings()}.Load,
 		Commits: needs.Commits, Declared: needs.Fields, Shared: p.OtherNodes != nil, BufferBytes: memoryShare(p), Logger: p.Logger, Registerer: p.Registerer,
 	}
 	if adapt != nil {

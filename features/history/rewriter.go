@@ -7,8 +7,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/gemello/gemello/actors/lead"
 	"github.com/gemello/gemello/actors/partition/marks"
+	"github.com/gemello/gemello/features/history/amend"
+	"github.com/gemello/gemello/features/history/corrections"
 	"github.com/gemello/gemello/features/history/deletions"
 	"github.com/gemello/gemello/features/history/recorder"
 	"github.com/gemello/gemello/features/history/rewrite"
@@ -23,6 +24,9 @@ import (
 type rewriter struct {
 	rewrite.Rewriter
 	p *hub.Parts
+
+	corrections *corrections.Store
+	amendments  *amend.Service
 	// Attach sets these fields before the node runs.
 	job     func(context.Context)
 	overlay history.Overlay
@@ -30,18 +34,16 @@ type rewriter struct {
 
 func (w *rewriter) Attach(job func(context.Context), overlay history.Overlay) {
 	w.job, w.overlay = job, overlay
-	if w.Recorder == nil { // otherwise the keeper calls lead
-		w.p.Lead(lead.Job{Name: "rereads", Run: w.lead, OnPartitionZero: true})
-	}
 }
 
-// lead runs the attached job until ctx ends.
+// lead runs the attached job, and the work that follows corrections, until ctx ends.
 func (w *rewriter) lead(ctx context.Context) {
 	var job sync.WaitGroup
 	defer job.Wait()
 	if w.job != nil {
 		job.Go(func() { w.job(ctx) })
 	}
+	job.Go(func() { w.amendments.Lead(ctx) })
 	w.Run(ctx)
 }
 
@@ -49,6 +51,20 @@ func (w *rewriter) lead(ctx context.Context) {
 func (w *rewriter) correct(ctx context.Context, arrived windows.Span) (read history.Reread, err error) {
 	if w.overlay != nil {
 		read, err = w.overlay(ctx, arrived)
+	}
+	return read, err
+}
+
+// correctCopy is the overlay for the rows that the recorder copies from the log.
+func (w *rewriter) correctCopy(ctx context.Context, arrived windows.Span) (history.Reread, error) {
+	read, err := w.correct(ctx, arrived)
+	if err != nil {
+		return nil, err
+	}
+
+	set, err := w.corrections.Known()
+	if set.MayHave(nil) {
+		read = set.After(read)
 	}
 	return read, err
 }

@@ -16,6 +16,9 @@ type Rewriter interface {
 	// pipelines with the setting repair follow. After an error, the caller continues with the part of the
 	// period before the last piece that was done.
 	Rewrite(ctx context.Context, r Rewrite) error
+	// Corrected returns the readings of a row under the owner's corrections, which a rewrite must keep. The row may
+	// have a driver's readings, or corrected ones.
+	Corrected(row *history.Row) ([]byte, error)
 	// RepairAdvice names the commands for the pipelines that do not follow by themselves. changed is the union
 	// of [Piece.Changed].
 	RepairAdvice(changed windows.Span) []string

@@ -42,14 +42,14 @@ func ParseBy(text string) (measured bool, err error) {
 
 // ParseRange parses the parameters from and to, either of which may be empty.
 func ParseRange(from, to string, now time.Time) (Range, error) {
-	end, err := parseTime("to", cmp.Or(to, "now"), now)
+	end, err := ParseTime("to", cmp.Or(to, "now"), now)
 	if err != nil {
 		return Range{}, err
 	}
 
 	start := max(end-defaultSpan.Milliseconds(), 0)
 	if from != "" {
-		if start, err = parseTime("from", from, now); err != nil {
+		if start, err = ParseTime("from", from, now); err != nil {
 			return Range{}, err
 		}
 	}
@@ -60,9 +60,9 @@ func ParseRange(from, to string, now time.Time) (Range, error) {
 	return Range{Span: windows.SpanOfMillis(start, end)}, nil
 }
 
-// parseTime returns a time in Unix milliseconds. It rounds up, which selects the same arrival times
+// ParseTime returns a time in Unix milliseconds. It rounds up, which selects the same arrival times
 // at either end of a range.
-func parseTime(name, text string, now time.Time) (int64, error) {
+func ParseTime(name, text string, now time.Time) (int64, error) {
 	if ms, err := strconv.ParseInt(text, 10, 64); err == nil && (ms == 0 || ms >= minMillis && ms <= maxMillis) {
 		return ms, nil
 	}

@@ -14,6 +14,11 @@ type Types interface {
 	// NewReader returns a function for one goroutine. That function reads a row as a message that has arrived at
 	// the row's time, with the present type and twin of its sender. Its result is valid until its next call.
 	NewReader(ctx context.Context) (func(*history.Row) (Typed, error), error)
+	// Fit returns a field of the type that has read a row, and a JSON value in the form of that field. The name is
+	// empty if the row has no such type or field. The error says why the value does not fit.
+	Fit(ctx context.Context, row *history.Row, field string, value []byte) (name string, fitted []byte, _ error)
+	// Forget deletes the examples and twin values that rereads have kept of a device whose history is deleted.
+	Forget(ctx context.Context, deviceID string) error
 	// Warnings names the types that would read some messages of a snapshot of the devices in another way.
 	Warnings(f history.Filter, s *history.Snapshot) []warning.Coded
 	// Uses describes each type for a query. reads says which fields the query reads, including $time.

@@ -35,6 +35,6 @@ func (p Pipelines) rereadWarnings(ctx context.Context, d pipeline.Definition, fr
 	if from.After(until) || (err == nil && time.Since(until)/2 > kept.Log) { // a log can delete records late
 		return nil
 	}
-	return streams.SourceWarnings([]string{fmt.Sprintf(`pipelines read the log, where messages up to %s still have the readings from before "gemello type reread"; %s`,
+	return streams.SourceWarnings([]string{fmt.Sprintf(`pipelines read the log, where messages up to %s still have the readings and tags from before "gemello type reread" or a correction; %s`,
 		until.UTC().Format(time.RFC3339), remedy)})
 }

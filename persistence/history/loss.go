@@ -19,6 +19,19 @@ type Loss struct {
 	Reason reasons.Code
 	// GoneBy is a time from which no query could read the records, or 0 if no such time is known.
 	GoneBy int64
+	// Times is nil, or says more exactly than Arrived which records the owner has deleted.
+	Times *Times
+}
+
+// Times has the arrival times of some records, and the $time of their readings.
+type Times struct{ Arrived, Measured []windows.Span }
+
+// TimesThrough returns the times of any records that had arrived by a time in Unix milliseconds.
+func TimesThrough(ms int64) *Times {
+	const clockLead = 5 * windows.Minute // as sql.MaxClockLead
+
+	arrived := windows.BetweenMillis(0, ms)
+	return &Times{Arrived: []windows.Span{arrived}, Measured: []windows.Span{arrived.Widen(0, clockLead)}}
 }
 
 // EventTimes returns the event times that a query can have given to the lost records. byMeasured says that

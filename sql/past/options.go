@@ -59,6 +59,8 @@ type Options struct {
 	// Twin returns the binary [device.Twin] of a sender, or nil if the sender has no twin. Several
 	// goroutines call it at once. If Twin is nil, no sender has a twin.
 	Twin func(ctx context.Context, sender device.Ref) ([]byte, error)
+	// Tags is like Twin, but also returns what is left of a deleted sender's twin. If it is nil, Twin stands in.
+	Tags func(ctx context.Context, sender device.Ref) ([]byte, error)
 	// Functions runs the JavaScript functions of [CompileOptions].
 	Functions execution.FunctionEngine
 	// Pace is called after each batch and after about a millisecond of other work, by several goroutines

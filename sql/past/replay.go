@@ -70,6 +70,9 @@ type Replay struct {
 	Devices []string
 	// Twins is nil if no sender has a twin.
 	Twins history.Twins
+	// FrozenAt returns the moment whose twin the reading of a device at an event time sees, in Unix milliseconds,
+	// or 0 if the reading sees the twin of its own time. FrozenAt may be nil.
+	FrozenAt func(device string, at windows.Tick) int64
 	// Followed are the topics in which the event time of a row is known to be the end of its window. In any other
 	// topic, the replay must read the rows of all later windows too.
 	Followed []string
@@ -102,16 +105,18 @@ type Doubt struct {
 // replay is what a [run] has in addition if it replays a pipeline.
 type replay struct {
 	Replay
-	definition *pipeline.Definition
-	events     windows.Span // that the wanted rows depend on
-	twinAt     history.TwinAt
-	seed       uint64 // of the functions' random numbers
+	definition    *pipeline.Definition
+	events        windows.Span   // that the wanted rows depend on
+	twinAt        history.TwinAt // nil if the query has no $twin column
+	tagNames      []string       // that those columns read
+	readsOnlyTags bool
+	seed          uint64 // of the functions' random numbers
 
 	runaways atomic.Int32 // calls that have exceeded a limit
 	doubting sync.Mutex   // is held while Doubt is called
 }
 
-// Replay computes rows of the pipeline. Of the options, only Reader, Functions, Pace, Warn and the limits of
+// Replay computes rows of the pipeline. Of the options, only Reader, Tags, Functions, Pace, Warn and the limits of
 // workers, memory and disk may be set.
 func (p *Pipeline) Replay(ctx context.Context, o Options, wanted Replay) (Stats, error) {
 	r := &replay{Replay: wanted, definition: &p.definition, seed: execution.Seed(p.definition.Name, p.Queries[0].Source)}
@@ -120,7 +125,7 @@ func (p *Pipeline) Replay(ctx context.Context, o Options, wanted Replay) (Stats,
 		return Stats{}, nil
 	}
 	if p.query.ReadsTwin && r.Twins != nil {
-		r.twinAt = r.Twins(r.Devices, sql.NewScanner(p.query.leavesOf(history.Devices)...).TwinPaths())
+		r.planTwins(sql.NewScanner(p.query.leavesOf(history.Devices)...).TwinPaths())
 	}
 	// This range only keeps HOLD from making rows after the last window.
 	o.From, o.To = windows.MinTick.Millis(), wanted.Ends.ToMillis()

@@ -1,16 +1,13 @@
 package past
 
 import (
-	"bytes"
 	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/execution"
-	"github.com/gemello/gemello/sql/twinpath"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/reasons"
 	"github.com/gemello/gemello/windows/remark"
@@ -26,8 +23,8 @@ type replayed struct {
 	leaf   *leaf // that is taking the event at worker.at; nil while the event's time is unknown
 	counts bool  // the leaf may count the event; otherwise the event is only a first copy
 
-	twin    []byte // that was decoded last
-	columns []windows.Value
+	recorded int64 // see part.recorded
+	shown    shownTwin
 }
 
 // enterReplayed is the part of enter that only a replay has.
@@ -84,7 +81,7 @@ func (l *leaf) replay() error {
 	if w.decoder.Unnamed() > e.unnamed {
 		w.doubt(reasons.MissingBirth)
 	}
-	if r.twinAt != nil && l.q.ReadsTwin() {
+	if l.q.ReadsTwin() {
 		if err := w.showTwin(w.at); err != nil {
 			return err
 		}
@@ -119,34 +116,6 @@ func (l *leaf) punctualTime() (_ windows.Tick, counts bool) {
 		return arrival + r.early(), true
 	}
 	return arrival, false
-}
-
-// showTwin gives the scanner the twin that the current event sees if it has a certain time.
-func (w *worker) showTwin(at windows.Tick) error {
-	r, e, record := w.run.o.replay, &w.replayed, &w.envelope
-	if r.twinAt == nil {
-		return nil
-	}
-	encoded, err := r.twinAt(w.run.ctx, history.TwinRequest{
-		Sender: device.Ref{Device: record.DeviceID, Module: record.ModuleID}, Offset: record.Offset, Imported: w.part.info.Imported,
-		Late: at < record.Enqueued-r.definition.Late, EventTime: at.Millis(), Arrived: record.Enqueued.Millis(),
-	})
-	if err != nil {
-		return err
-	}
-	if e.columns == nil || !bytes.Equal(encoded, e.twin) {
-		var twin *device.Twin
-		if len(encoded) > 0 {
-			twin = new(device.Twin)
-			if err := twin.UnmarshalBinary(encoded); err != nil {
-				return fmt.Errorf("cannot read the twin of the device %s: %w", record.DeviceID, err)
-			}
-		}
-		e.twin = encoded
-		e.columns, _ = twinpath.Values(twin, w.source.scanner.TwinPaths())
-	}
-	w.source.scanner.SetTwin(e.columns)
-	return nil
 }
 
 // doubt reports that the current event cannot be processed as it should be.

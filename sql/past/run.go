@@ -90,6 +90,7 @@ type part struct {
 	measured windows.Span  // of the events that are wanted, with Options.Measured
 	byWindow bool          // see run.open
 	doubts   *doubts.Table // of the source
+	imports  history.Imports
 	// No sort key of the part comes before lowest, and none after cutoff is wanted. Both may be nil: see limit.go.
 	lowest, cutoff []byte
 
@@ -102,6 +103,14 @@ type part struct {
 	err           error
 	scanned       bool
 	ways
+}
+
+// recorded returns when the hub got a row of the part. The time of the part's file may be that of a later import.
+func (p *part) recorded(row *history.Row) int64 {
+	if im := p.imports.Of(row); im != nil {
+		return im.Time
+	}
+	return cmp.Or(p.info.Imported, row.Time)
 }
 
 // Run runs the query, and returns when all of its goroutines have ended and its scratch file is removed. If
@@ -143,7 +152,7 @@ func (q *Query) runStage(ctx context.Context, options Options, input stageInput,
 		r.wanted += min(r.skip, all-r.wanted)
 	}
 	r.blocks = blockStore{dir: o.ScratchDir, maxMemory: r.shares.blocks, maxDisk: o.MaxDisk}
-	r.twins = twinCache{load: o.Twin, columns: map[device.Ref][]windows.Value{}, room: r.shares.twins}
+	r.twins = twinCache{o: o, senders: map[senderKey][]*senderTwin{}, room: r.shares.twins}
 	r.large = make(chan struct{}, r.shares.large)
 	r.ctx, r.stop = context.WithCancelCause(ctx)
 	defer r.stop(nil)
@@ -185,7 +194,10 @@ func (q *Query) runStage(ctx context.Context, options Options, input stageInput,
 			continue
 		}
 		for _, p := range snapshot.Parts {
-			parts = append(parts, &part{Part: p, info: p.Info(), source: source, columns: f.Columns, measured: measured, byWindow: byWindow, doubts: &snapshot.Doubts, oldest: ending, done: make(chan struct{})})
+			parts = append(parts, &part{
+				Part: p, info: p.Info(), source: source, columns: f.Columns, measured: measured, byWindow: byWindow,
+				doubts: &snapshot.Doubts, imports: snapshot.Imports, oldest: ending, done: make(chan struct{}),
+			})
 			r.total += p.Info().Rows
 		}
 	}

@@ -73,8 +73,8 @@ func newWorker(r *run) *worker {
 			w.oldestFirst = w.oldestFirst && plan.Window == nil
 		}
 		w.renew(s)
-		if paths := s.scanner.TwinPaths(); len(paths) > 0 && r.o.Twin != nil {
-			s.twins = newTwinReader(&r.twins, paths)
+		if paths := s.scanner.TwinPaths(); len(paths) > 0 && (r.o.Twin != nil || r.o.replay != nil) {
+			s.twins = &twinReader{cache: &r.twins, paths: paths}
 		}
 		w.readers[name] = s
 	}
@@ -180,6 +180,9 @@ func (w *worker) batch(b *history.Batch) error {
 // record processes a row that has its payload.
 func (w *worker) record(row *history.Row) error {
 	w.part.parsed++
+	if device.Readings(row.Readings).IsVoided() { // a format other than JSON would read the body
+		return nil
+	}
 	if wanted, err := w.enter(row, 0); !wanted {
 		return err
 	}
@@ -240,7 +243,7 @@ func (w *worker) enter(row *history.Row, measured windows.Tick) (wanted bool, er
 		return false, nil
 	}
 	if w.source.twins != nil {
-		if e.Twin, err = w.source.twins.find(w.run.ctx, device.Ref{Device: e.DeviceID, Module: e.ModuleID}); err != nil {
+		if err := w.enterTwin(row); err != nil {
 			return false, err
 		}
 	}
@@ -249,6 +252,21 @@ func (w *worker) enter(row *history.Row, measured windows.Tick) (wanted bool, er
 	}
 	w.rows, w.rejected = 0, false
 	return true, nil
+}
+
+// enterTwin gives the current record its twin columns. A replay does that later, for each event time.
+func (w *worker) enterTwin(row *history.Row) error {
+	e := &w.envelope
+	w.replayed.recorded = w.part.recorded(row)
+	if w.run.o.replay != nil {
+		return nil
+	}
+
+	sender, err := w.source.twins.find(w.run.ctx, senderKey{Ref: device.Ref{Device: e.DeviceID, Module: e.ModuleID}}, w.replayed.recorded)
+	if err == nil {
+		e.Twin = sender.columns
+	}
+	return err
 }
 
 func (w *worker) setPosition(row *history.Row) {

@@ -298,7 +298,7 @@ func cutAtUnclosed(tokens []Token) []Token {
 	return tokens
 }
 
-// dollarName reads $twin, $twins, $time, $state, or a member such as $version after a dot. It reports false if
+// dollarName reads $twin, $twins, $tags, $time, $state, or a member such as $version after a dot. It reports false if
 // the text starts with none of them.
 func (l *Lexer) dollarName(rest string) (Token, bool) {
 	n := 1 + NameLength(rest[1:])
@@ -306,6 +306,8 @@ func (l *Lexer) dollarName(rest string) (Token, bool) {
 	switch member := strings.HasSuffix(l.text[:l.at], "."); {
 	case strings.EqualFold(t.Text, TwinText):
 		t.Text = TwinColumn
+	case !member && strings.EqualFold(t.Text, TagsText):
+		t.Text = TagsColumn
 	case !member && strings.EqualFold(t.Text, MeasuredText):
 		t.Text = MeasuredColumn
 	case !member && strings.EqualFold(t.Text, TwinsSource):

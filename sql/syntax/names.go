@@ -18,6 +18,15 @@ const TwinText = "$twin"
 // because [$twin] in brackets is a field of the payload.
 const TwinColumn = TwinText + "\u2060"
 
+// TagsText is how a script writes TagsColumn.
+const TagsText = "$tags"
+
+// TagsColumn is the first name in the path of a tag as it was at the event time. It is marked like TwinColumn.
+const TagsColumn = TagsText + "\u2060"
+
+// IsTwinColumn reports whether a name is TwinColumn or TagsColumn, whose values both come from the sender's twin.
+func IsTwinColumn(name string) bool { return name == TwinColumn || name == TagsColumn }
+
 // MeasuredText is how a script writes MeasuredColumn.
 const MeasuredText = "$time"
 
@@ -45,8 +54,11 @@ const UnnamedColumn = "?column?"
 func DefaultName(x Expr, i int) string {
 	switch x := Released(x).(type) {
 	case *ColumnRef:
-		if x.Path[len(x.Path)-1] == TwinColumn {
+		switch x.Path[len(x.Path)-1] {
+		case TwinColumn:
 			return "twin"
+		case TagsColumn:
+			return "tags"
 		}
 		return WrittenAs(x.Path[len(x.Path)-1])
 	case *Call:

@@ -96,6 +96,9 @@ func QuoteName(s string) string {
 	if s == TwinColumn {
 		return TwinText
 	}
+	if s == TagsColumn {
+		return TagsText
+	}
 	if s == MeasuredColumn {
 		return MeasuredText
 	}

@@ -4,6 +4,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
+	"math"
 )
 
 // Values returns the values of a twin at the paths of a scanner's twin columns, and the size of their JSON.
@@ -23,6 +24,8 @@ func AppendJSON(dst []byte, twin *device.Twin, path []string) []byte {
 	var v device.View
 	switch {
 	case twin == nil:
+	case IsDated(path):
+		return appendTimeline(dst, twin.PastTags(math.MaxInt64), path[1:])
 	case len(path) == 0:
 		dst = twin.Tags.Members().AppendJSON(append(dst, `{"tags":`...))
 		return append(AppendJSON(append(dst, `,"properties":`...), twin, []string{"properties"}), '}')

@@ -24,6 +24,7 @@ const (
 	Recreated       Code = "recreated"
 	DriverChanged   Code = "driver-changed" // the subject is the device type
 	NeedsReread     Code = "needs-reread"   // the subject is the device type
+	OldCorrection   Code = "old-correction"
 	ValuesRemoved   Code = "values-removed"
 	SourceCorrected Code = "source-corrected"
 	CountedTwice    Code = "counted-twice"
@@ -99,7 +100,7 @@ const (
 
 // NeedsForce reports whether the obstacle gives way to the owner's consent.
 func (r Reason) NeedsForce() bool {
-	return r.Code == EmptiesValue || r.Code == WithdrawsRow || r.Late == LateCounted
+	return r.Code == EmptiesValue || r.Code == WithdrawsRow || r.Code == LostToDeletion || r.Late == LateCounted
 }
 
 // MayPass reports whether another requested repair can succeed, perhaps after the step that the message names.

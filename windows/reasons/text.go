@@ -12,6 +12,7 @@ var texts = map[Code]string{
 	Recreated:       "the pipeline was deleted for a while, and may have missed readings",
 	DriverChanged:   "the type{ subject} has changed",
 	NeedsReread:     "their readings were read in another way than the type{ subject} reads messages now",
+	OldCorrection:   "a reading or a tag was corrected, and is older than the setting repair",
 	ValuesRemoved:   "a reread has removed values that the query reads",
 	KeptEarlier:     "they needed a repair before the upgrade",
 	SourceCorrected: "rows of the source were corrected",
@@ -32,7 +33,7 @@ var texts = map[Code]string{
 	LostWithTopic:    "the hub was restored, or the topic was created again",
 	LostToRestore:    "a restore has lost messages of that time",
 	LostToSetback:    "the log was set back",
-	LostToDeletion:   "the history of a device was deleted",
+	LostToDeletion:   "the rows may have counted a device whose history was deleted",
 	NeedsRefill:      "the source{ subject} lacks rows of that time",
 
 	FormerField:     "readings that cannot be reread have the former field{ subject}",

@@ -215,6 +215,8 @@ func (d *Core) apply(r *partition.Record) error {
 		return d.reread(r)
 	case KindForget:
 		return d.forget(r)
+	case KindExpire:
+		return d.expire(r)
 	case device.KindCertificate:
 		return d.certificate(r)
 	case device.KindReported:
@@ -309,6 +311,9 @@ func (d *Core) identity(r *partition.Record) error {
 		return err
 	}
 	if doc == nil {
+		if err := d.inheritRemains(r, ref, &n.Twin); err != nil {
+			return err
+		}
 		d.created(r, &n)
 		d.twinEvent(r, &n, false, &initial.Delta)
 	}
@@ -367,6 +372,7 @@ func (d *Core) delete(r *partition.Record) error {
 		}
 		d.dropCommands(modules[i].Identity.Ref(), &modules[i].Queue)
 		d.countSession(&modules[i], -1)
+		d.leaveRemains(r, &modules[i])
 		d.put(modules[i].Identity.Ref().Key(), nil)
 		d.lifecycleEvent(r, &modules[i], operationDelete)
 	}
@@ -384,6 +390,7 @@ func (d *Core) delete(r *partition.Record) error {
 	d.count(&doc.Entry, -1)
 	d.countSession(doc, -1)
 	d.dropCommands(ref, &doc.Queue)
+	d.leaveRemains(r, doc)
 	d.put(ref.Key(), nil)
 	d.lifecycleEvent(r, doc, operationDelete)
 	d.notifyIdentity(ref, doc.Modules)
@@ -451,6 +458,7 @@ func (d *Core) changeTwin(r *partition.Record, n *Device, c *device.TwinChange) 
 	if err := n.Twin.Match(c.IfMatch); err != nil {
 		return 0, err
 	}
+	c.KeepsHistory, c.Created = keepsTagHistory(r), n.Identity.Created()
 	change, err := n.Twin.Apply(c, r.Arrival.Time())
 	if err != nil {
 		return 0, err

@@ -2,13 +2,14 @@ package devices
 
 import (
 	"encoding/binary"
+	"errors"
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/latest"
 )
 
-// KindForget is the kind of the device-log records that delete the latest values of a device and its
+// KindForget is the kind of the device-log records that delete the latest values and the earlier tags of a device and its
 // modules. The body is empty. All nodes must know the kind before such a record is appended.
 const KindForget = "forget"
 
@@ -31,13 +32,28 @@ func (d *Core) forget(r *partition.Record) error {
 		reply.Document = &doc.Document
 		d.values.put(nameForgotten+id, binary.AppendVarint([]byte{1}, reply.Version))
 		for _, module := range append([]string{""}, doc.Modules...) {
-			if err := d.replaceLatest(device.Ref{Device: id, Module: module}.Key(), nil); err != nil {
+			key := device.Ref{Device: id, Module: module}.Key()
+			if err := errors.Join(d.forgetTags(key), d.replaceLatest(key, nil)); err != nil {
 				return err
 			}
 		}
 	}
+
+	if _, err := d.dropRemains(nameRemains+id+"/", func([]byte) bool { return true }); err != nil {
+		return err
+	}
 	d.reply(r, reply)
 	return nil
+}
+
+func (d *Core) forgetTags(key string) error {
+	doc, err := d.cache.get(key)
+	if doc != nil && doc.Twin.HasTagHistory() {
+		n := *doc
+		n.Twin.ForgetTagHistory()
+		d.put(key, &n)
+	}
+	return err
 }
 
 func (d *Core) replaceLatest(key string, values latest.Values) error {

@@ -66,6 +66,12 @@ func TwinHeaders(c *device.TwinChange) []partition.Header {
 	if c.Replace {
 		h = append(h, text(device.HeaderReplace, "true"))
 	}
+	if !c.Since.IsZero() {
+		h = append(h, number(device.HeaderSince, c.Since.UnixMilli()))
+	}
+	if !c.Until.IsZero() {
+		h = append(h, number(device.HeaderUntil, c.Until.UnixMilli()))
+	}
 	return h
 }
 
@@ -74,7 +80,19 @@ func twinChangeOf(r *partition.Record) device.TwinChange {
 	return device.TwinChange{
 		DeviceID: ref.Device, ModuleID: ref.Module, Body: r.Value,
 		IfMatch: string(r.Header(device.HeaderIfMatch)), Replace: string(r.Header(device.HeaderReplace)) == "true",
+		Since: timeOf(r, device.HeaderSince), Until: timeOf(r, device.HeaderUntil),
 	}
+}
+
+// timeOf returns the time in a header, or the zero time if the header is missing.
+func timeOf(r *partition.Record, header string) time.Time {
+	text := r.Header(header)
+	if len(text) == 0 {
+		return time.Time{}
+	}
+
+	ms, _ := strconv.ParseInt(string(text), 10, 64) // TwinHeaders has written it
+	return time.UnixMilli(ms).UTC()
 }
 
 // SessionHeaders say what outlives a connection that begins or has ended: for how many

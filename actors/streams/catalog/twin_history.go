@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/twinpath"
 )
 
 // When the twin history is written.
@@ -65,12 +66,12 @@ func (cat *Catalog) PipelinesNeedTwins() bool {
 	return cat.NeedsTwins(defs)
 }
 
-// TwinPaths returns the paths of the twin columns of all stored pipelines.
+// TwinPaths returns the paths of the $twin columns of all stored pipelines.
 func (cat *Catalog) TwinPaths() (paths [][]string) {
 	defs, _, _ := cat.Settings.Pipelines() // streams.Runner.Reconcile reports the error
 	for i := range defs {
 		for _, leaf := range sql.Leaves(cat.Plan(&defs[i])) {
-			paths = append(paths, sql.NewScanner(leaf).TwinPaths()...)
+			paths = append(paths, slices.DeleteFunc(sql.NewScanner(leaf).TwinPaths(), twinpath.IsDated)...)
 		}
 	}
 	return paths

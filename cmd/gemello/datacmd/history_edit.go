@@ -23,13 +23,14 @@ import (
 func NewHistoryCmds(a *cli.App) *cobra.Command {
 	cmd := newHistoryCmd(a)
 	cmd.AddCommand(newHistoryImportCmd(a), newHistoryImportsCmd(a), newHistoryDeleteCmd(a))
+	cmd.AddCommand(newHistoryVoidCmd(a), newHistoryCorrectCmd(a), newHistoryCorrectionsCmd(a))
 	return cmd
 }
 
 // AllowDeviceNamedLikeCommand makes "gemello history import" and "gemello history delete" print the history
 // of the device with that ID, as they did before those subcommands existed. Each subcommand needs an
-// argument, so a command line that is valid for their parent cannot mean them. The exception is "gemello history
-// imports", which lists the imports unless there is such a device.
+// argument, so a command line that is valid for their parent cannot mean them. The exceptions are "gemello history
+// imports" and "corrections", which print their lists unless there is such a device.
 func AllowDeviceNamedLikeCommand(a *cli.App, root *cobra.Command, args []string) {
 	sub, rest, err := root.Find(args)
 	if err != nil || !sub.HasParent() || cli.CommandName(sub.Parent()) != "history" || slices.Contains(rest, "-h") || slices.Contains(rest, "--help") {
@@ -58,11 +59,11 @@ func newHistoryDeleteCmd(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "delete DEVICE", Short: "Delete the past messages and the latest values of a device", Args: cobra.ExactArgs(1),
 		Long: "Hide the past messages of a device and its modules from all queries and dashboards, including imported readings, and delete " +
-			"their latest values. This takes effect at once, and cannot be undone. The hub then replaces the history files that have the " +
+			"their latest values, their corrections and the periods of their tags. This takes effect at once, and cannot be undone. The hub then replaces the history files that have the " +
 			"messages, normally within two hours.\n\n" +
 			"The device itself and its later messages are kept. The command also works for a device that has been deleted.\n\n" +
 			"The messages stay in the log until its retention ends, where gemello tail and the readers of topics can still see them. " +
-			"Backups, sinks and the results of pipelines do not change.",
+			"Earlier backups, sinks and the results of pipelines do not change. To compute results without the device, run gemello pipeline repair with --force.",
 		Example: "gemello history delete sensor-1",
 	}
 	f := cli.AddAdminFlags(a, cmd)

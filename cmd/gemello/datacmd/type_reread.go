@@ -19,7 +19,7 @@ import (
 func newTypeRereadCmd(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "reread NAME", Short: "Read stored messages again with a type's present drivers", Args: cobra.ExactArgs(1),
-		Long: "Read the stored messages of a type's devices again, and replace their readings in the history and in the latest values. " +
+		Long: "Read the stored messages of a type again, also those of deleted devices, and replace their readings in the history and in the latest values. " +
 			"Pipelines with the setting repair follow. The command waits for the result. Ctrl-C cancels the reread, and the readings that were already replaced stay.",
 		Example: "gemello type reread thermostat --dry-run\ngemello type reread thermostat --from -7d",
 	}
@@ -27,6 +27,7 @@ func newTypeRereadCmd(a *cli.App) *cobra.Command {
 	flags.StringVar(&times.From, "from", "", "read only the messages that have arrived since this time"+cli.TimeUsage)
 	flags.BoolVar(&q.DryRun, "dry-run", false, "count the messages that would change, and show examples")
 	flags.BoolVar(&q.PresentTwins, "present-twins", false, "use today's twins even if they may have changed since a message")
+	flags.StringArrayVar(&q.Devices, "device", nil, "read only the messages of this device, whatever type has read them; repeat the flag for several devices")
 	cancel := flags.Bool("cancel", false, "cancel the type's running reread")
 	cmd.MarkFlagsMutuallyExclusive("cancel", "dry-run")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

@@ -11,12 +11,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gemello/gemello/cmd/gemello/cli"
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/pasttime"
 )
 
 func NewTwinCmd(a *cli.App) *cobra.Command {
-	return cli.CommandGroup("twin", "Read and update device twins", newTwinGetCmd(a), newTwinPatchCmd(a), newTwinLogCmd(a), newTwinDiffCmd(a))
+	return cli.CommandGroup("twin", "Read and update device twins", newTwinGetCmd(a), newTwinPatchCmd(a), newTwinPeriodsCmd(a), newTwinLogCmd(a), newTwinDiffCmd(a))
 }
 
 func newTwinGetCmd(a *cli.App) *cobra.Command {
@@ -60,7 +61,8 @@ func newTwinPatchCmd(a *cli.App) *cobra.Command {
 		Short: "Update a twin's tags and desired properties with a JSON patch",
 		Args:  cobra.RangeArgs(1, 2),
 		Example: "gemello twin patch sensor-1 '{\"tags\":{\"site\":\"a\"}}'\n" +
-			"gemello twin patch sensor-1 --desired '{\"rate\":5}'",
+			"gemello twin patch sensor-1 --desired '{\"rate\":5}'\n" +
+			"gemello twin patch flat-1 --tags '{\"tenant\":\"B\"}' --since 2026-12-15",
 	}
 	f := cli.AddAdminFlags(a, cmd)
 	module := addModuleFlag(cmd)
@@ -68,8 +70,14 @@ func newTwinPatchCmd(a *cli.App) *cobra.Command {
 	desired := cmd.Flags().String("desired", "", "JSON patch for the desired properties")
 	tags := cmd.Flags().String("tags", "", "JSON patch for the tags")
 	etag := cmd.Flags().String("if-match", "", "apply the patch only if the twin still has this ETag")
+	dates := addDateFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		patch, err := twinPatch(a, "twin patch", args[1:], *desired, *tags)
+		if err != nil {
+			return err
+		}
+
+		backdating, err := dates.backdating(cmd, patch)
 		if err != nil {
 			return err
 		}
@@ -78,6 +86,10 @@ func newTwinPatchCmd(a *cli.App) *cobra.Command {
 			if *etag != "" {
 				header = http.Header{"If-Match": {`"` + *etag + `"`}}
 			}
+			if backdating != nil {
+				return backdate(ctx, f, c, device.Ref{Device: args[0], Module: *module}, header, backdating)
+			}
+
 			var twin json.RawMessage
 			if err := c.Call(ctx, "PATCH", twinPath(args[0])+cli.ModulePath(*module), nil, header, patch, &twin); err != nil {
 				return err

@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/features/sensors/store"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/plural"
+	"github.com/gemello/gemello/internal/shellword"
 )
 
 func sensorRulePath(name string) string { return "/mqtt/sensors/" + url.PathEscape(name) }
@@ -167,7 +168,25 @@ func assignSensor(f *cli.AdminFlags, args []string) error {
 
 	var change sensorapi.Change
 	call := cli.Call{Method: http.MethodPost, Path: sensorRulePath(args[0]) + "/assignments", Body: body, Into: &change}
-	return f.CallAndPrint(call, func() error { return printSensorChange(f.App, "sensor "+args[1], &change) })
+	return f.CallAndPrint(call, func() error {
+		err := printSensorChange(f.App, "sensor "+args[1], &change)
+		printCarryOver(f.App, change.Previous, args[2])
+		return err
+	})
+}
+
+// printCarryOver says where a sensor's earlier readings are, and how they get to its new device.
+func printCarryOver(a *cli.App, from, to string) {
+	if from == "" {
+		fmt.Fprintln(a.Stdout, "any earlier messages with that name stay with the gateway, or with the device that had the name then")
+		return
+	}
+
+	fmt.Fprintf(a.Stdout, "the readings so far stay with the device %s; to carry them over to %s, run:\n", from, to)
+
+	from, to = shellword.Quote(from), shellword.Quote(to)
+	fmt.Fprintf(a.Stdout, "  gemello history %s --from start | gemello history import - --device %s --raw", from, to)
+	fmt.Fprintf(a.Stdout, " && gemello history void %s --from start --to now --reason %s\n", from, shellword.Quote("moved to "+to))
 }
 
 func unassignSensor(f *cli.AdminFlags, args []string) error {

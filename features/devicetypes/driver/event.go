@@ -67,6 +67,9 @@ func (r *Reader) event(dst device.Readings, c *compiled, s *sql.Scanner, text []
 	if r.message.Marks && r.line.hasValues {
 		reading.FirstField = others + 1
 	}
+	if r.message.NamesType {
+		reading.Type = r.typeName
+	}
 	return dst.AppendReading(reading), nil
 }
 

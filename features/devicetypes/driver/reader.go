@@ -31,6 +31,8 @@ type Message struct {
 	Imported bool
 	// Marks adds [device.Reading.Unfit] and [device.Reading.FirstField], which earlier releases cannot read.
 	Marks bool
+	// NamesType adds [device.Reading.Type], which needs the gate of corrections.
+	NamesType bool
 }
 
 // Unread is the index of the driver for a message that no driver's condition selects.
@@ -39,6 +41,7 @@ const Unread = -1
 // Reader applies a type to messages. It reuses its buffers, and is not safe for concurrent use.
 type Reader struct {
 	t        *Type
+	typeName []byte
 	when     *sql.Scanner
 	scanners []*sql.Scanner // by driver; nil if the driver has no expressions
 	decoder  payload.Decoder
@@ -66,7 +69,7 @@ type Reader struct {
 
 // NewReader returns a reader for a type.
 func NewReader(t *Type) *Reader {
-	r := &Reader{t: t, when: sql.NewScanner(t.conditions.queries()...), found: make([]found, len(t.Fields)+1)}
+	r := &Reader{t: t, typeName: []byte(t.Name), when: sql.NewScanner(t.conditions.queries()...), found: make([]found, len(t.Fields)+1)}
 	for _, c := range t.drivers {
 		var s *sql.Scanner
 		if len(c.list) > 0 {
@@ -256,7 +259,7 @@ func (r *Reader) eventOrError(dst device.Readings, c *compiled, s *sql.Scanner, 
 }
 
 func (r *Reader) appendError(dst device.Readings, reason string) device.Readings {
-	return append(jsontext.AppendString(dst, []byte("the type "+r.t.Name+": "+clip(reason))), '\n')
+	return append(jsontext.AppendString(dst, []byte(device.TypeErrorPrefix+r.t.Name+": "+clip(reason))), '\n')
 }
 
 // preview returns the beginning of a payload as quoted text, or in hexadecimal.

@@ -33,7 +33,7 @@ type Twins interface {
 	TwinsChangedSince(ctx context.Context, p int32, position int64) (registry.ChangedTwins, error)
 }
 
-// Options configure an [Intake]. All fields but Registerer are required.
+// Options configure an [Intake]. All fields but NamesTypes and Registerer are required.
 type Options struct {
 	Types func() *catalog.Set
 	Twins Twins
@@ -48,6 +48,8 @@ type Options struct {
 	// Upgraded reports whether all nodes can read the marks of readings. The intake asks after each
 	// change of the settings.
 	Upgraded func() bool
+	// NamesTypes is like Upgraded for the name of the type in readings. It may be nil.
+	NamesTypes func() bool
 	// CacheBytes limits the memory for senders.
 	CacheBytes int64
 	Registerer prometheus.Registerer
@@ -59,7 +61,8 @@ type Intake struct {
 	senders  *senders
 	decoders *decoders
 	usage    *usage
-	upgraded atomic.Bool
+
+	upgraded, namesTypes atomic.Bool
 }
 
 var _ registry.Drivers = (*Intake)(nil)
@@ -68,8 +71,13 @@ var _ registry.Drivers = (*Intake)(nil)
 func New(o Options) *Intake {
 	in := &Intake{o: o, usage: newUsage(o.Registerer)}
 	in.senders, in.decoders = newSenders(&in.o, in.usage), newDecoders(&in.o)
-	in.upgraded.Store(o.Upgraded())
+	in.readGates()
 	return in
+}
+
+func (in *Intake) readGates() {
+	in.upgraded.Store(in.o.Upgraded())
+	in.namesTypes.Store(in.o.NamesTypes != nil && in.o.NamesTypes())
 }
 
 // Close waits for the intake's goroutines.
@@ -83,7 +91,7 @@ func (in *Intake) TwinChanged(ref device.Ref) { in.senders.invalidate(ref) }
 
 // TypesChanged discards the statistics of deleted and replaced types. Call it after each change of the settings.
 func (in *Intake) TypesChanged(s *catalog.Set) {
-	in.upgraded.Store(in.o.Upgraded())
+	in.readGates()
 	if in.usage.keep(s); len(s.Entries) == 0 {
 		in.senders.clear()
 	}
@@ -105,7 +113,10 @@ func (in *Intake) Read(ctx context.Context, m *registry.Telemetry, contents []re
 	}
 	b.from, b.stamp = from, stamp
 	b.calls = calls{decoders: in.decoders, ctx: ctx, sender: from.sender, relayed: m.Channel == registry.Relay, wait: wait}
-	b.message = driver.Message{Sender: device.Ref{Device: m.DeviceID, Module: m.ModuleID}, Arrival: windows.TickOf(stamp), Twin: from.twin, Marks: in.upgraded.Load()}
+	b.message = driver.Message{
+		Sender: device.Ref{Device: m.DeviceID, Module: m.ModuleID}, Arrival: windows.TickOf(stamp), Twin: from.twin,
+		Marks: in.upgraded.Load(), NamesType: in.namesTypes.Load(),
+	}
 	for _, c := range contents {
 		if len(b.buffer) > registry.MaxHeldReadings {
 			b.Release(false)

@@ -93,6 +93,22 @@ func (u *usage) keep(s *catalog.Set) {
 	}
 }
 
+// Forget drops the problems of a device and its modules, whose examples have parts of their messages.
+func (in *Intake) Forget(deviceID string) {
+	u := in.usage
+	u.mu.Lock()
+	defer u.mu.Unlock()
+
+	for _, t := range u.types {
+		for key := range t.problems {
+			if id, _, _ := strings.Cut(key.sender, "/"); id == deviceID {
+				delete(t.problems, key)
+				u.named--
+			}
+		}
+	}
+}
+
 func (u *usage) note(t *activeType, sender device.Ref, problems []device.DriverProblem, at time.Time) {
 	u.mu.Lock()
 	defer u.mu.Unlock()

@@ -18,6 +18,7 @@ type Fleet interface {
 	Twin(context.Context, device.Ref) (device.Document, error)
 	TwinsChangedSince(ctx context.Context, p int32, position int64) (registry.ChangedTwins, error)
 	Documents(ctx context.Context, p int32, after device.Ref, limit int) ([]device.Document, error)
+	Remains(context.Context, device.Ref) ([]byte, error)
 	Latest(context.Context, device.Ref) (latest.Report, error)
 	CorrectLatest(context.Context, device.Ref, *latest.Correction) error
 }

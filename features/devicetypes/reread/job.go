@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/latest"
 	"github.com/gemello/gemello/features/devicetypes/catalog"
+	"github.com/gemello/gemello/features/history/corrections"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/fanout"
 	"github.com/gemello/gemello/internal/pause"
@@ -39,6 +40,7 @@ type Status struct {
 	State        string           `json:"state"`
 	DryRun       bool             `json:"dryRun"`
 	PresentTwins bool             `json:"presentTwins"`
+	Devices      []string         `json:"devices,omitempty"` // sorted; see [Request]
 	Percent      int64            `json:"percent"`
 	Counts       map[string]int64 `json:"counts"`          // messages by outcome
 	Lost         map[string]int64 `json:"lost,omitempty"`  // how many values each field has lost
@@ -134,7 +136,8 @@ func (a *attempt) resume(r *record) {
 	a.removals = removals{}
 	a.corrections = map[device.Ref]*latest.Correction{}
 	a.unsent = map[device.Ref]*latest.Correction{}
-	a.cover = cover{Job: a.ID, Senders: map[string]frozen{}, PresentTwins: a.PresentTwins}
+	a.cover = cover{Job: a.ID, Senders: map[string]frozen{}, PresentTwins: a.PresentTwins, Forced: a.Devices}
+	a.forced = a.Devices
 	if len(r.Covers) > 0 && r.Covers[0].Job == a.ID {
 		a.cover.Arrived = r.Covers[0].Arrived
 		a.cover.Full = r.Covers[0].Full
@@ -153,7 +156,7 @@ func (a *attempt) rewrite(ctx context.Context) (err error) {
 		return err
 	}
 	a.cover.Type = a.types.Named(a.name).Stored
-	ids, err := a.membersOf(ctx, a.types, a.name)
+	ids, unnamed, err := a.findDevices(ctx)
 	if err != nil {
 		return err
 	}
@@ -175,21 +178,41 @@ func (a *attempt) rewrite(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	orphans, err := a.findOrphans(ctx)
+	orphans, err := a.findOrphans(ctx, unnamed)
 	if err != nil {
 		return err
 	}
 	return a.save(ctx, func(r *record) {
 		a.finish(r)
 		r.Orphans = orphans
-		r.Job.Notes = append(r.Job.Notes, notes...)
+		r.Job.Notes = slices.Concat(r.Job.Notes, notes, orphanAdvice(a.name, orphans))
 	})
 }
 
-// finish leaves those messages stale that the job has kept, or that are older than its period.
+// findDevices returns the sorted IDs of the devices whose messages the job reads, and of those for findOrphans.
+func (a *attempt) findDevices(ctx context.Context) (ids, unnamed []string, _ error) {
+	if a.Devices != nil {
+		return a.Devices, nil, nil
+	}
+
+	members, err := a.membersOf(ctx, a.types, a.name)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	named, unnamed, err := a.findSenders(ctx, a.name, windows.Since(0))
+	return slices.Compact(slices.Sorted(slices.Values(append(members, named...)))), unnamed, err
+}
+
+// finish leaves those messages stale that the job has kept, or that are outside its period or its devices.
 func (a *attempt) finish(r *record) {
 	older := r.Stale
-	older.Arrived.To = min(older.Arrived.To, a.Left.From)
+	if a.Devices == nil {
+		older.Arrived.To = min(older.Arrived.To, a.Left.From)
+	} else {
+		older.remove(windows.Since(windows.TickOfMillis(a.Left.From)), a.Devices)
+	}
+
 	r.Stale = r.Job.Stale
 	r.Stale.merge(older)
 	if !a.cover.Full {
@@ -201,26 +224,32 @@ func (a *attempt) finish(r *record) {
 	r.Job.Error = ""
 }
 
-func (a *attempt) readRow(ctx context.Context, row *history.Row, recorded int64) ([]byte, error) {
+// readRow returns the new readings of a row, with the owner's corrections.
+func (a *attempt) readRow(ctx context.Context, shown *history.Row, recorded int64) ([]byte, error) {
+	row := new(*shown)
 	outcome, err := a.judge(ctx, a.name, row, recorded, a.PresentTwins)
 	if outcome == "" {
-		return row.Readings, err
+		return shown.Readings, err
 	}
 	a.Counts[outcome]++
-	result := row.Readings
+	result := shown.Readings
 	if replaces(outcome) {
-		result = a.readings
+		result, err = a.corrected(row)
 	}
-	if outcome == Changed && a.mayBeRetyped(row, recorded) {
+	if err != nil {
+		return nil, err
+	}
+	isOfUnknownType := a.Devices == nil && device.Readings(row.Readings).Type() == ""
+	if outcome == Changed && isOfUnknownType && a.mayBeRetyped(row, recorded) {
 		a.noteRetyped()
 	}
 	if replaces(outcome) {
-		a.noteRemovals(row)
+		a.noteRemovals(shown, result)
 	}
 	if outcome == KeptFailed && a.Counts[outcome] == 1 {
 		a.Notes = append(a.Notes, fmt.Sprintf("%s: %s", a.from.ref, a.problems[0].Example))
 	} else if a.DryRun && replaces(outcome) && a.Counts[outcome] <= maxExamples {
-		a.Notes = append(a.Notes, fmt.Sprintf("%s: %.300s becomes %.300s", a.from.ref, describe(a.stored(row)), describe(result)))
+		a.Notes = append(a.Notes, fmt.Sprintf("%s: %.300s becomes %.300s", a.from.ref, describe(a.stored(shown)), describe(result)))
 	}
 	if a.DryRun || !replaces(outcome) {
 		a.Stale.note(a.reader, row, outcome, a.suspected.HasMillis(row.Time))
@@ -229,8 +258,8 @@ func (a *attempt) readRow(ctx context.Context, row *history.Row, recorded int64)
 		return result, nil
 	}
 	a.noteSender(row, outcome)
-	if outcome != KeptEarlier {
-		a.noteLatest(row, replaces(outcome))
+	if isOfEarlierDevice := outcome == KeptEarlier || a.from.generation == ""; !isOfEarlierDevice {
+		a.noteLatest(shown, result, replaces(outcome))
 	}
 	if a.correctionBytes > maxCache {
 		err = a.sendLatest(ctx)
@@ -238,6 +267,13 @@ func (a *attempt) readRow(ctx context.Context, row *history.Row, recorded int64)
 		a.correctionBytes = 0
 	}
 	return result, err
+}
+
+// corrected applies the owner's corrections to the readings that a row has just got.
+func (a *attempt) corrected(row *history.Row) ([]byte, error) {
+	fresh := *row
+	fresh.Readings = a.readings
+	return a.Rewriter.Corrected(&fresh)
 }
 
 // describe returns readings for an example. It names the unfit fields, which may be all that has changed.
@@ -261,17 +297,17 @@ func (a *attempt) noteSender(row *history.Row, outcome string) {
 		return
 	}
 	if !named {
-		f = a.from.frozen
+		f = a.senders[a.from.ref].frozenFor(a.name)
 		f.Since, f.Selected = 0, 0 // few senders have earlier messages, so this saves room
 		a.frozenBytes += len(rest.Marshal(map[string]frozen{key: f}))
 	}
-	if outcome == KeptEarlier {
+	if isEarlier := row.Time < a.senders[a.from.ref].Since; isEarlier && !f.Outsider {
 		if f.Since == 0 {
 			a.frozenBytes += len(`"since":1800000000000,`)
 		}
 		f.Since = max(f.Since, row.Time+1)
 	}
-	if outcome == KeptTwin && f.Selected < a.from.Selected && row.Time < a.from.Selected {
+	if (outcome == KeptTwin || outcome == KeptType) && f.Selected < a.from.Selected && row.Time < a.from.Selected {
 		f.Selected = a.from.Selected
 		a.frozenBytes += len(`"selected":1800000000000,`)
 	}
@@ -279,7 +315,7 @@ func (a *attempt) noteSender(row *history.Row, outcome string) {
 }
 
 // noteLatest also takes unchanged rows, which fill a field that a newer reading has lost.
-func (a *attempt) noteLatest(row *history.Row, replaced bool) {
+func (a *attempt) noteLatest(row *history.Row, result device.Readings, replaced bool) {
 	c := a.corrections[a.from.ref]
 	if c == nil {
 		c = &latest.Correction{Oldest: row.Time}
@@ -296,10 +332,10 @@ func (a *attempt) noteLatest(row *history.Row, replaced bool) {
 	}
 	if replaced {
 		c.Generation = a.from.generation // without a generation, the correction is not sent
-		merge(&c.Wrong, a.stored(row))
-		merge(&c.Right, a.readings)
+		merge(&c.Wrong, corrections.AsLatest(row, row.Readings))
+		merge(&c.Right, result)
 	} else {
-		merge(&c.Right, a.stored(row))
+		merge(&c.Right, corrections.AsLatest(row, row.Readings))
 	}
 }
 

@@ -33,6 +33,7 @@ type cover struct {
 	Senders      map[string]frozen `json:"senders"`        // by device.Ref.Key
 	Full         bool              `json:"full,omitempty"` // further senders are read with their present twins
 	PresentTwins bool              `json:"presentTwins"`
+	Forced       []string          `json:"forced,omitempty"` // see [reader]
 	Type         catalog.Stored    `json:"type"`
 
 	compiled func() (*driver.Type, error) // compiles Type once; set only in Service.records
@@ -75,13 +76,25 @@ func (s *Service) Overlay(ctx context.Context, arrived windows.Span) (read histo
 			return nil, err
 		}
 		r := s.newReader(s.Catalog.Current().With(&catalog.Entry{Stored: c.Type, Compiled: compiled}))
-		r.repeats = c
+		r.repeats, r.forced = c, c.Forced
 		forgotten := records[c.Type.Name].Forgotten
 		older := read
 		read = func(row *history.Row, recorded int64) ([]byte, error) {
 			ref := refOf(row)
-			_, named := c.Senders[ref.Key()]
+			f, named := c.Senders[ref.Key()]
 			coversDevice := named || (c.Full && forgotten.mayHave(ref.Device))
+
+			// An earlier job may have given the row to another type.
+			readBy := device.Readings(row.Readings).Type()
+			if mayHaveMoved := f.Outsider || (readBy != "" && readBy != c.Type.Name); coversDevice && mayHaveMoved && older != nil {
+				readings, err := older(row, recorded)
+				if err != nil {
+					return nil, err
+				}
+				row = new(*row)
+				row.Readings = slices.Clone(readings)
+			}
+
 			if coversDevice && c.Arrived.Span().HasMillis(row.Time) {
 				outcome, err := r.judge(ctx, c.Type.Name, row, recorded, c.PresentTwins)
 				if err != nil || outcome == Same || replaces(outcome) {

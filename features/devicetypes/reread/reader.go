@@ -33,6 +33,7 @@ const (
 	KeptFailed   = "keptFailed"
 	KeptTwin     = "keptTwin"
 	KeptEarlier  = "keptEarlier"
+	KeptType     = "keptType"
 )
 
 func replaces(outcome string) bool { return outcome == Changed || outcome == Unmatched }
@@ -42,10 +43,13 @@ type reader struct {
 	*Service
 	types   *catalog.Set
 	repeats cover // its senders take the place of the present twins
-	senders map[device.Ref]*sender
-	size    int
-	drivers map[*catalog.Entry]*driver.Reader
-	decoder payload.Decoder
+	// forced are the sorted IDs of the devices whose messages the type reads, whatever type has read them before.
+	forced    []string
+	outsiders map[device.Ref]*outsider
+	senders   map[device.Ref]*sender
+	size      int
+	drivers   map[*catalog.Entry]*driver.Reader
+	decoder   payload.Decoder
 
 	// The results for the last row.
 	from     *sender
@@ -66,6 +70,7 @@ type frozen struct {
 	Since       int64             `json:"since,omitempty"`       // older messages are from an earlier device
 	Selected    int64             `json:"selected,omitempty"`    // another type may have read older messages
 	Twin        []json.RawMessage `json:"twin,omitempty"`        // the values at the type's twin paths
+	Outsider    bool              `json:"outsider,omitempty"`    // the sender does not have the type, or does not exist
 	TwinChanged []int64           `json:"twinChanged,omitempty"` // by 1 + the index of the driver; nil without Twin
 }
 
@@ -80,12 +85,23 @@ func freeze(doc *device.Document, t *driver.Type) frozen {
 	return f
 }
 
+// frozenFor returns what the cover of a type stores about the sender.
+func (s *sender) frozenFor(name string) frozen {
+	if s.t == nil || s.t.Name != name {
+		return frozen{Outsider: true}
+	}
+	return s.frozen
+}
+
 func refOf(row *history.Row) device.Ref {
 	return device.Ref{Device: string(row.Key), Module: string(row.Module)}
 }
 
 func (s *Service) newReader(types *catalog.Set) *reader {
-	return &reader{Service: s, types: types, senders: map[device.Ref]*sender{}, drivers: map[*catalog.Entry]*driver.Reader{}}
+	return &reader{
+		Service: s, types: types,
+		senders: map[device.Ref]*sender{}, outsiders: map[device.Ref]*outsider{}, drivers: map[*catalog.Entry]*driver.Reader{},
+	}
 }
 
 // NewReader implements [pastsql.Types].
@@ -106,6 +122,29 @@ func (s *Service) NewReader(ctx context.Context) (func(*history.Row) (pastsql.Ty
 	}, nil
 }
 
+// Fit implements [pastsql.Types].
+func (s *Service) Fit(ctx context.Context, row *history.Row, field string, value []byte) (name string, fitted []byte, _ error) {
+	types, err := s.Catalog.Load(ctx)
+	if err != nil {
+		return "", nil, err
+	}
+
+	t := types.Named(device.Readings(row.Readings).Type())
+	if t == nil {
+		from, err := s.newReader(types).loadSender(ctx, refOf(row))
+		if err != nil {
+			return "", nil, err
+		}
+		t = from.t
+	}
+
+	if t == nil || t.Field(field) == nil {
+		return "", nil, nil
+	}
+	fitted, err = t.Field(field).Fit(value)
+	return t.Field(field).Name, fitted, err
+}
+
 // findSender sets r.from.
 func (r *reader) findSender(ctx context.Context, row *history.Row) (err error) {
 	ref := refOf(row)
@@ -119,6 +158,7 @@ func (r *reader) findSender(ctx context.Context, row *history.Row) (err error) {
 	}
 	if r.size > maxCache {
 		clear(r.senders)
+		clear(r.outsiders)
 		r.size = 0
 	}
 	r.senders[ref] = r.from
@@ -132,7 +172,9 @@ func (r *reader) findSender(ctx context.Context, row *history.Row) (err error) {
 }
 
 func (r *reader) loadSender(ctx context.Context, ref device.Ref) (*sender, error) {
-	if f, ok := r.repeats.Senders[ref.Key()]; ok {
+	if f, ok := r.repeats.Senders[ref.Key()]; ok && f.Outsider {
+		return &sender{ref: ref}, nil
+	} else if ok {
 		return &sender{frozen: f, ref: ref, t: r.types.Named(r.repeats.Type.Name)}, nil
 	}
 	doc, err := r.Fleet.Twin(ctx, ref)
@@ -143,6 +185,7 @@ func (r *reader) loadSender(ctx context.Context, ref device.Ref) (*sender, error
 		return nil, err
 	}
 	s := &sender{ref: ref, t: r.types.Of(ref.Device, &doc.Twin), generation: doc.Identity.GenerationID}
+	s.Since = doc.Identity.Created().UnixMilli()
 	if s.t != nil {
 		s.frozen = freeze(&doc, s.t.Compiled)
 	}
@@ -163,33 +206,49 @@ func (r *reader) readAt(dst device.Readings, row *history.Row, arrival int64) (d
 	return r.drivers[r.from.t].Read(dst, &driver.Message{
 		Sender: r.from.ref, Bag: device.Bag(history.AppendBag(nil, row.Properties)), Body: row.Body,
 		Arrival: windows.Tick(arrival) * windows.Millisecond, Twin: r.from.values, Imported: row.Partition < 0,
-		Marks: true, // rereads and raw imports wait for the same gate
+		Marks:     true, // rereads and raw imports wait for the same gate
+		NamesType: r.NamesTypes != nil && r.NamesTypes(),
 	}, r.Functions)
 }
 
-// judge returns what a reread of a type does with a row, or "" if the sender does not have that type.
+// judge returns what a reread of a type does with a row, or "" if the row is not of that type. It first
+// takes the owner's corrections from the row.
 func (r *reader) judge(ctx context.Context, name string, row *history.Row, recorded int64, presentTwins bool) (string, error) {
 	if err := r.findSender(ctx, row); err != nil {
 		return "", err
 	}
+	row.Readings = device.Readings(row.Readings).Original()
+	readBy := device.Readings(row.Readings).Type()
+
+	isMember := r.from.t != nil && r.from.t.Name == name
+	isEarlier := recorded < r.from.Since
+	isClaimed := readBy == name || has(r.forced, r.from.ref.Device)
+	mayBeOfOtherType := !isClaimed && !presentTwins && r.mayBeRetyped(row, recorded)
+
 	switch {
-	case r.from.t == nil || r.from.t.Name != name:
+	case !isMember && !isClaimed:
 		return "", nil
 	case row.ImportedAsReading():
 		return KeptImported, nil
-	case recorded < r.from.Since:
+	case isEarlier && !isClaimed:
 		return KeptEarlier, nil
+	case mayBeOfOtherType && readBy != "" && hasFields(row.Readings):
+		return KeptType, nil
+	case !isMember || isEarlier:
+		if err := r.findOutsider(ctx, name, recorded, presentTwins); err != nil {
+			return "", err
+		}
 	}
 	index := r.read(row)
 	r.readings = bytes.ToValidUTF8(r.readings, []byte("\uFFFD")) // as the history's files have them
 	switch {
 	case r.hasFailed(row):
 		return KeptFailed, nil
-	case sameReadings(r.readings, row.Readings):
+	case sameReadings(r.readings, row.Readings) && (readBy == "" || readBy == name):
 		return Same, nil
-	case !presentTwins && r.from.Twin != nil && r.from.TwinChanged[index+1] > recorded:
+	case !presentTwins && r.from.TwinChanged != nil && r.from.TwinChanged[index+1] > recorded:
 		return KeptTwin, nil
-	case !presentTwins && r.mayBeRetyped(row, recorded) && r.erases(row):
+	case mayBeOfOtherType && hasFields(row.Readings) && !hasFields(r.readings):
 		return KeptTwin, nil
 	case index == driver.Unread:
 		return Unmatched, nil
@@ -197,7 +256,7 @@ func (r *reader) judge(ctx context.Context, name string, row *history.Row, recor
 	return Changed, nil
 }
 
-// sameReadings ignores [device.Reading.FirstField], which is not worth rewriting the rows of earlier releases.
+// sameReadings ignores [device.Reading.FirstField] and the type, which are not worth rewriting the rows of earlier releases.
 func sameReadings(fresh, stored device.Readings) bool {
 	return bytes.Equal(fresh, stored) || (len(stored) > 0 && slices.EqualFunc(slices.Collect(fresh.All()), slices.Collect(stored.All()), func(a, b device.Reading) bool {
 		return a.Time == b.Time && bytes.Equal(a.JSON, b.JSON) && bytes.Equal(a.Unfit, b.Unfit) && bytes.Equal(a.Error, b.Error)

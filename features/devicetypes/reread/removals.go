@@ -29,8 +29,8 @@ type removals map[removed]windows.Span
 type removed struct{ field, device string }
 
 // noteRemovals counts the values that a row loses if the fresh readings replace the stored ones.
-func (a *attempt) noteRemovals(row *history.Row) {
-	left := countValues(a.readings)
+func (a *attempt) noteRemovals(row *history.Row, fresh device.Readings) {
+	left := countValues(fresh)
 	for field, had := range countValues(a.stored(row)) {
 		lost := had - left[field]
 		if lost <= 0 {

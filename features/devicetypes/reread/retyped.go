@@ -11,7 +11,7 @@ import (
 	"github.com/gemello/gemello/persistence/history"
 )
 
-// selectedAt returns when the twin values that a type's condition reads were last written, in Unix milliseconds.
+// selectedAt returns since when the twin has had the values that a type's condition reads, in Unix milliseconds.
 func selectedAt(twin *device.Twin, selector *query.Query) (newest int64) {
 	for _, use := range selector.Uses() {
 		if use.Field() == query.FieldTags || use.Field() == query.FieldProperties {
@@ -19,7 +19,7 @@ func selectedAt(twin *device.Twin, selector *query.Query) (newest int64) {
 			for _, step := range use.Steps {
 				path = append(path, strings.ToLower(step.Name))
 			}
-			newest = max(newest, twin.ChangedAt(path).UnixMilli())
+			newest = max(newest, twin.HeldSince(path).UnixMilli())
 		}
 	}
 	return newest
@@ -31,12 +31,9 @@ func (r *reader) mayBeRetyped(row *history.Row, recorded int64) bool {
 	return len(row.Readings) > 0 && recorded < r.from.Selected
 }
 
-// erases reports whether the row that was just read has values of fields, and would be left without any.
-func (r *reader) erases(row *history.Row) bool {
-	hasFields := func(all device.Readings) bool {
-		return slices.ContainsFunc(slices.Collect(all.All()), func(one device.Reading) bool { return one.FirstField > 0 })
-	}
-	return hasFields(row.Readings) && !hasFields(r.readings)
+// hasFields reports whether a type has given some readings a value.
+func hasFields(all device.Readings) bool {
+	return slices.ContainsFunc(slices.Collect(all.All()), func(one device.Reading) bool { return one.FirstField > 0 })
 }
 
 // noteRetyped warns once in a job, because a decoder can make plausible numbers of another model's bytes.

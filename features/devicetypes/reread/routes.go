@@ -17,11 +17,16 @@ import (
 	"github.com/gemello/gemello/windows"
 )
 
+// The limits of a request.
+const maxForced, maxRequestBytes = 100, 16 << 10
+
 // Request starts a job.
 type Request struct {
 	From         pastsql.TimeText `json:"from"`
 	DryRun       bool             `json:"dryRun"`
 	PresentTwins bool             `json:"presentTwins"`
+	// Devices limits the job to the messages of some devices, and takes those whatever type has read them.
+	Devices []string `json:"devices,omitempty"`
 }
 
 // Routes returns the admin routes.
@@ -38,7 +43,10 @@ func (s *Service) start(ctx context.Context, c *rest.Call) error {
 		return err
 	}
 	var q Request
-	if err := c.Decode(1<<10, &q); err != nil {
+	if err := c.Decode(maxRequestBytes, &q); err != nil {
+		return err
+	}
+	if err := s.checkDevices(&q); err != nil {
 		return err
 	}
 	types, err := s.Catalog.Load(ctx)
@@ -59,7 +67,7 @@ func (s *Service) start(ctx context.Context, c *rest.Call) error {
 	if !q.DryRun {
 		times.Until += windows.Ticks(settleTime)
 	}
-	status := Status{ID: rand.Text(), State: Running, DryRun: q.DryRun, PresentTwins: q.PresentTwins, Counts: map[string]int64{}}
+	status := Status{ID: rand.Text(), State: Running, DryRun: q.DryRun, PresentTwins: q.PresentTwins, Devices: q.Devices, Counts: map[string]int64{}}
 	return s.change(ctx, c, "start", http.StatusAccepted, func(r *record) error {
 		if r.Job.State == Running {
 			return fmt.Errorf("%w: the type is already being reread; wait, or run 'gemello type reread %s --cancel'", rest.ErrConflict, t.Name)
@@ -67,6 +75,28 @@ func (s *Service) start(ctx context.Context, c *rest.Call) error {
 		r.Job = job{Status: status, Meaning: meaningOf(t), Left: history.PeriodOf(times.Span)}
 		return nil
 	})
+}
+
+// checkDevices sorts the devices of a request.
+func (s *Service) checkDevices(q *Request) error {
+	switch {
+	case q.Devices == nil:
+		return nil
+	case len(q.Devices) == 0 || len(q.Devices) > maxForced:
+		return fmt.Errorf("%w: name 1 to %d devices", device.ErrArgument, maxForced)
+	case s.NamesTypes == nil || !s.NamesTypes():
+		return fmt.Errorf("a reread cannot name devices until all nodes are upgraded; finish the upgrade, then try again%.0w", device.ErrUnavailable)
+	}
+
+	slices.Sort(q.Devices)
+	q.Devices = slices.Compact(q.Devices)
+
+	for _, id := range q.Devices {
+		if err := device.ValidID(id); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (s *Service) cancel(ctx context.Context, c *rest.Call) error {
@@ -106,6 +136,7 @@ var outcomeTexts = []struct{ outcome, text string }{
 	{KeptFailed, "kept, because the driver or its decoder fails"},
 	{KeptTwin, "kept, because the twin may have changed since (see --present-twins)"},
 	{KeptEarlier, "kept, because they are older than their device"},
+	{KeptType, "kept, because their device had another type then (if that was a mistake, see --device)"},
 }
 
 // Status returns the last job of a type, with its counts in words. The status is zero if there is no job.
@@ -122,6 +153,9 @@ func (s *Service) Status(name string) Status {
 		if n := j.Counts[o.outcome]; n > 0 || o.outcome == Changed {
 			lines = append(lines, fmt.Sprintf("messages %s: %d", o.text, n))
 		}
+	}
+	if j.Devices != nil && j.State == Done && len(j.Counts) == 0 {
+		lines = append(lines, "those devices have no stored messages in the range; check the spelling")
 	}
 	lines = append(lines, j.lostLines()...)
 	if !j.Changed.IsZero() && !j.DryRun {

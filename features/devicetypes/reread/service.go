@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"hash/crc32"
+	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -25,7 +27,7 @@ const (
 	formatVersion = 1
 )
 
-// Options configure a [Service]. All fields but Registerer are required.
+// Options configure a [Service]. All fields but NamesTypes and Registerer are required.
 type Options struct {
 	Settings   catalog.Settings
 	Catalog    *catalog.Catalog
@@ -34,6 +36,7 @@ type Options struct {
 	Rewriter   pastsql.Rewriter
 	Functions  sql.Functions
 	Ready      func() error // fails until all nodes know rereads
+	NamesTypes func() bool  // reports whether all nodes can read the name of a type in readings; nil: they cannot
 	Sleep      func(context.Context, time.Duration) bool
 	Registerer prometheus.Registerer
 }
@@ -103,6 +106,33 @@ func (s *Service) update(ctx context.Context, name string, audit *device.Setting
 		}
 		return []settings.Entry{entry}, nil
 	})
+}
+
+// Forget implements [pastsql.Types].
+func (s *Service) Forget(ctx context.Context, deviceID string) error {
+	if err := s.Settings.CatchUpShared(ctx); err != nil {
+		return err
+	}
+
+	isExample := func(note string) bool {
+		sender, _, _ := strings.Cut(note, ": ")
+		return sender == deviceID || strings.HasPrefix(sender, deviceID+"/")
+	}
+	isOfDevice := func(key string, _ frozen) bool { return device.ParseKey(key).Device == deviceID }
+
+	for name := range s.records.Get() {
+		err := s.update(ctx, name, nil, func(r *record) error {
+			r.Job.Notes = slices.DeleteFunc(r.Job.Notes, isExample)
+			for _, c := range r.Covers {
+				maps.DeleteFunc(c.Senders, isOfDevice)
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // meaningOf returns a hash of all that decides a type's readings, or 0 if the type is missing or unusable.

@@ -20,6 +20,7 @@ const maxNamed = 1000
 type stale struct {
 	Arrived history.Period `json:"arrived"`
 	Devices []string       `json:"devices"`          // sorted; if there are maxNamed, any device may be affected
+	Any     bool           `json:"any,omitempty"`    // any device may be affected, however few are named
 	Unsure  bool           `json:"unsure,omitempty"` // the survey has ended before it found such a message
 
 	// Fields has the members whose values differ, in order. Measured has the arrival and the old and new times of
@@ -43,6 +44,7 @@ func (s *stale) add(p windows.Span, devices ...string) {
 func (s *stale) merge(other stale) {
 	if !other.Arrived.Span().IsEmpty() {
 		s.Unsure = other.Unsure && (s.Unsure || s.Arrived.IsZero())
+		s.Any = s.Any || other.Any
 		s.addDetails(other.Fields, other.Measured.Span())
 		s.add(other.Arrived.Span(), other.Devices...)
 	}
@@ -61,15 +63,17 @@ func (s *stale) addDetails(fields []string, measured windows.Span) {
 
 // remove takes out some devices, which are sorted, if a period has all the messages.
 func (s *stale) remove(p windows.Span, devices []string) {
-	if len(s.Devices) < maxNamed && p.Covers(s.Arrived.Span()) {
+	if !s.isOfAny() && p.Covers(s.Arrived.Span()) {
 		s.Devices = slices.DeleteFunc(s.Devices, func(id string) bool { return has(devices, id) })
 	}
-	if len(s.Devices) == 0 {
+	if len(s.Devices) == 0 && !s.Any {
 		*s = stale{}
 	}
 }
 
-func (s *stale) mayHave(id string) bool { return len(s.Devices) == maxNamed || has(s.Devices, id) }
+func (s *stale) isOfAny() bool { return s.Any || len(s.Devices) == maxNamed }
+
+func (s *stale) mayHave(id string) bool { return s.isOfAny() || has(s.Devices, id) }
 
 func has(sorted []string, id string) bool {
 	_, ok := slices.BinarySearch(sorted, id)
@@ -170,8 +174,8 @@ func (s *Service) Warnings(f history.Filter, snapshot *history.Snapshot) (all []
 			texts = s.Stale(name)
 		}
 		if r.Orphans.affects(f, snapshot, false) && s.Catalog.Current().Named(name) != nil {
-			texts = append(texts, fmt.Sprintf("the range may have readings of deleted devices from before a change of the type %s, which no reread corrects; "+
-				"query a renamed field as COALESCE(new, old), or leave those devices out", name))
+			texts = append(texts, fmt.Sprintf("the range may have readings of deleted devices from before a change of the type %s, "+
+				"which name no type; 'gemello type show %[1]s' has the command that rereads them", name))
 		}
 		if r.Forgotten.affects(f, snapshot, true) {
 			texts = append(texts, fmt.Sprintf("messages that are only in the log may have their readings from before a reread of the type %s, which has had too many rereads or devices; "+

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/devicetypes/catalog"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql/past"
@@ -46,12 +47,14 @@ type search struct {
 	devices []string
 	arrived windows.Span
 	why     suspicion
+	// others looks at the messages that the type has read of all senders but the devices.
+	others bool
 }
 
 // survey looks for stale messages, newest first. The result is also valid with an error, and then covers the
 // messages that were not read.
 func (s *Service) survey(ctx context.Context, types *catalog.Set, q search) (found stale, _ error) {
-	if len(q.devices) == 0 || q.arrived.IsEmpty() {
+	if (len(q.devices) == 0 && !q.others) || q.arrived.IsEmpty() {
 		return found, nil
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, openTime, errOutOfTime)
@@ -59,6 +62,9 @@ func (s *Service) survey(ctx context.Context, types *catalog.Set, q search) (fou
 	r := s.newReader(types)
 	ids := slices.Compact(slices.Sorted(slices.Values(q.devices)))
 	f := history.Filter{From: q.arrived.FromMillis(), To: q.arrived.ToMillis(), Keys: ids, Columns: history.AllColumns}
+	if q.others {
+		f.Keys = nil
+	}
 	err := s.withSnapshot(ctx, f, func(snapshot *history.Snapshot, _ past.Options) error {
 		ctx, cancel := context.WithTimeoutCause(ctx, surveyTime, errOutOfTime)
 		defer cancel()
@@ -66,6 +72,10 @@ func (s *Service) survey(ctx context.Context, types *catalog.Set, q search) (fou
 		visit := func(b *history.Batch) error {
 			for i := range b.Len {
 				row := b.Row(i)
+				if q.others && (has(ids, string(row.Key)) || device.Readings(row.Readings).Type() != q.name) {
+					continue
+				}
+
 				outcome, err := r.judge(ctx, q.name, &row, snapshot.Imports.Recorded(&row), false)
 				if err != nil {
 					return err
@@ -81,7 +91,7 @@ func (s *Service) survey(ctx context.Context, types *catalog.Set, q search) (fou
 		}
 		return nil
 	})
-	if err != nil && (q.why != routine || !found.Arrived.IsZero()) {
+	if err != nil && !q.others && (q.why != routine || !found.Arrived.IsZero()) {
 		found.merge(stale{Arrived: history.PeriodOf(q.arrived), Devices: ids, Unsure: true})
 	}
 	if err == nil || errors.Is(err, errNoPlace) {
@@ -116,7 +126,7 @@ func (s *Service) Applied(ctx context.Context, name string, old *catalog.Entry) 
 	ids, err := s.membersOf(ctx, types, name)
 	if err == nil {
 		surveying, stop := context.WithTimeoutCause(ctx, applyTime, errOutOfTime)
-		found, _ := s.survey(surveying, types, search{name, ids, windows.BetweenMillis(0, s.Past.Now().UnixMilli()), readByOther})
+		found := s.surveyAll(surveying, types, name, ids)
 		stop()
 
 		err = s.update(ctx, name, nil, func(r *record) error {
@@ -128,6 +138,23 @@ func (s *Service) Applied(ctx context.Context, name string, old *catalog.Entry) 
 		return []string{"cannot check whether older messages were read in another way: " + err.Error() + "; run 'gemello type reread " + name + " --dry-run'"}
 	}
 	return s.Stale(name)
+}
+
+// surveyAll surveys the members of a type, and then the senders that are deleted or have another type now.
+func (s *Service) surveyAll(ctx context.Context, types *catalog.Set, name string, members []string) stale {
+	q := search{name: name, devices: members, arrived: windows.BetweenMillis(0, s.Past.Now().UnixMilli()), why: readByOther}
+	found, _ := s.survey(ctx, types, q)
+
+	q.others = true
+	others, err := s.survey(ctx, types, q)
+	found.merge(others)
+
+	// If a reread is due, the senders that the survey has not reached may need it too.
+	if err != nil && !found.Arrived.IsZero() {
+		found.merge(stale{Arrived: history.PeriodOf(q.arrived), Unsure: true})
+		found.Any = true
+	}
+	return found
 }
 
 // eachRow visits the rows of a snapshot at the pace of a repair. It skips damaged files, which queries and

@@ -24,7 +24,7 @@ func (s *Service) Uses(reads func(field string) bool) (uses []pastsql.TypeUse) {
 		matters := found.Fields == nil || slices.ContainsFunc(found.Fields, reads) || slices.Contains(found.Fields, timeField)
 		if !found.Arrived.IsZero() && matters {
 			use.Arrived, use.Measured = found.Arrived.Span(), found.Measured.Span()
-			if len(found.Devices) < maxNamed {
+			if !found.isOfAny() {
 				use.Devices = found.Devices
 			}
 		}

@@ -14,6 +14,10 @@ type Deletion struct {
 	// Stamp is greater than the stamps of all earlier deletions. It is also about the time of the deletion,
 	// so stamps still grow after a restore has lost the newest deletions.
 	Stamp int64 `json:"stamp"`
+	// Times has the encoded times of the hidden rows: see [Collector]. It is empty if they are not known.
+	Times string `json:"times,omitempty"`
+	// Hidden is a time from which no query has read the rows, or 0 if that is not known.
+	Hidden int64 `json:"hidden,omitempty"`
 }
 
 // Set is an immutable set of deletions. The zero value is empty.

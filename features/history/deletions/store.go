@@ -81,8 +81,9 @@ func (s *Store) Load(ctx context.Context) (Set, error) {
 	return s.Known()
 }
 
-// Add hides the rows of a device up to a time in Unix milliseconds, and all of its imported rows.
-func (s *Store) Add(ctx context.Context, id string, through int64, by device.Audit) error {
+// Add hides the rows of a device up to a time in Unix milliseconds, and all of its imported rows. rows has the
+// times of those rows, or is nil if they are not known.
+func (s *Store) Add(ctx context.Context, id string, through int64, rows *Collector, by device.Audit) error {
 	return s.settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
 		d := decode(values)
 		if d.err != nil {
@@ -91,9 +92,37 @@ func (s *Store) Add(ctx context.Context, id string, through int64, by device.Aud
 		if len(d.set.list) >= maxDeletions && !d.set.Has(id) {
 			return nil, fmt.Errorf("the hub already hides the past of %d devices, which is the limit; try again when the log's retention has deleted their messages%.0w", maxDeletions, device.ErrBusy)
 		}
-		value, err := json.Marshal(stored{version, Deletion{Through: max(through, d.set.byDevice[id].Through), Stamp: max(through, d.set.Stamp()+1)}})
+
+		old := d.set.byDevice[id]
+		next := Deletion{Through: max(through, old.Through), Stamp: max(through, d.set.Stamp()+1)}
+		if rows != nil {
+			limit := maxSpans
+			if len(d.set.list) > manyDeletions {
+				limit = fewSpans
+			}
+			if d.set.Has(id) {
+				rows.addEarlier(old)
+			}
+			next.Times = rows.encode(limit)
+		}
+
+		value, err := json.Marshal(stored{version, next})
 		audit := &device.SettingChange{Setting: prefix + id, Action: "delete", Object: "devices/" + id + "/history", Audit: by}
 		return []settings.Entry{{Key: prefix + id, Value: value, Audit: audit}, Edited()}, err
+	})
+}
+
+// NoteHidden stores [Deletion.Hidden] for the deletion up to a time, which [Store.Add] has stored before now.
+func (s *Store) NoteHidden(ctx context.Context, id string, through, now int64) error {
+	return s.settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
+		var d stored
+		if json.Unmarshal(values[prefix+id], &d) != nil || d.Through != through {
+			return nil, nil // another deletion has replaced it
+		}
+
+		d.Hidden = now
+		value, err := json.Marshal(d)
+		return []settings.Entry{{Key: prefix + id, Value: value}}, err
 	})
 }
 

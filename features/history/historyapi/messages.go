@@ -100,6 +100,13 @@ func (m messageLines) appendMessage(b []byte, row *history.Row) []byte {
 	if len(row.Readings) > 0 {
 		b = appendReadingsJSON(append(b, `,"readings":`...), row)
 	}
+
+	switch readings := device.Readings(row.Readings); {
+	case readings.IsVoided():
+		b = append(b, `,"voided":true`...)
+	case readings.IsCorrected():
+		b = append(b, `,"corrected":true`...)
+	}
 	return append(b, "}\n"...)
 }
 

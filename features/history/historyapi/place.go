@@ -88,9 +88,10 @@ func (p *place) Options(twins bool) past.Options {
 	}
 	if twins && p.user.MayInGroup(users.ReadHub) {
 		twinMemory := o.MaxMemory / 4
-		o.Twin, o.MaxMemory = newTwins(p.service.Devices, twinMemory).get, o.MaxMemory-twinMemory
+		known := newTwins(p.service.Devices, twinMemory)
+		o.Twin, o.Tags, o.MaxMemory = known.get, known.getOrRemains, o.MaxMemory-twinMemory
 		if p.group != nil {
-			o.Twin = p.group.twinsOnly(o.Twin)
+			o.Twin, o.Tags = p.group.twinsOnly(known.get), nil // a deleted device is in no group
 		}
 	}
 	return o

@@ -19,14 +19,15 @@ func (s *Service) AdmitRepair(ctx context.Context, currentTwins bool) (*pastsql.
 		return nil, err
 	}
 	twinMemory := g.Memory / 4
+	present := newTwins(s.Devices, twinMemory/2)
 	return &pastsql.RepairPlace{
 		Options: past.Options{
 			Reader: s.Reader, Workers: 1, MaxMemory: g.Memory - twinMemory, ScratchDir: g.Dir, MaxDisk: g.SortDisk,
-			Pace: g.Pace, Functions: s.decoders.acquire(),
+			Pace: g.Pace, Functions: s.decoders.acquire(), Tags: present.getOrRemains,
 		},
 		Twins: func(devices []string, paths [][]string) history.TwinAt {
 			if currentTwins {
-				return s.currentTwins(twinMemory)
+				return present.twinAt
 			}
 			full := &past.MemoryError{Limit: g.Memory, Needs: "the earlier versions of twins", Advice: "use today's twins, or give the node more memory"}
 			o := twinfeed.VersionsOptions{Devices: devices, Paths: paths, MaxBytes: twinMemory, Full: full, Pace: g.Pace, Current: s.Devices.Twin}
@@ -39,11 +40,9 @@ func (s *Service) AdmitRepair(ctx context.Context, currentTwins bool) (*pastsql.
 	}, nil
 }
 
-func (s *Service) currentTwins(memory int64) history.TwinAt {
-	current := newTwins(s.Devices, memory)
-	return func(ctx context.Context, r history.TwinRequest) ([]byte, error) {
-		return current.get(ctx, device.Ref{Device: strings.Clone(r.Sender.Device), Module: strings.Clone(r.Sender.Module)})
-	}
+// twinAt is a [history.TwinAt] that gives every reading the present twin.
+func (t *twins) twinAt(ctx context.Context, r history.TwinRequest) ([]byte, error) {
+	return t.get(ctx, device.Ref{Device: strings.Clone(r.Sender.Device), Module: strings.Clone(r.Sender.Module)})
 }
 
 // Keeps implements pastsql.Repairs.

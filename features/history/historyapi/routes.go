@@ -30,6 +30,8 @@ type Devices interface {
 	Twin(ctx context.Context, ref device.Ref) (device.Document, error)
 	// Documents returns the devices and modules of a partition that follow after, in order.
 	Documents(ctx context.Context, partition int32, after device.Ref, limit int) ([]device.Document, error)
+	// Remains returns the binary twin with the tags of a deleted device or module, or nil.
+	Remains(ctx context.Context, ref device.Ref) ([]byte, error)
 	PartitionOf(deviceID string) int32
 	Partitions() int32
 }

@@ -73,6 +73,18 @@ func (t *twins) get(ctx context.Context, sender device.Ref) ([]byte, error) {
 	return twin, nil
 }
 
+// getOrRemains is like get, but also returns what a deleted sender has left.
+func (t *twins) getOrRemains(ctx context.Context, sender device.Ref) ([]byte, error) {
+	twin, err := t.get(ctx, sender)
+	if twin != nil || err != nil || sender.Valid() != nil {
+		return twin, err
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, twinTimeout)
+	defer cancel()
+	return t.devices.Remains(ctx, sender)
+}
+
 func (t *twins) fetch(ctx context.Context, sender device.Ref) ([]byte, error) {
 	doc, err := t.devices.Twin(ctx, sender)
 	switch {

@@ -219,6 +219,13 @@ func restoreMessage(r *Reading) {
 // unwrap visits the readings of a message whose body is one member of its record. If a driver has read the
 // message, its readings take the place of the body, unless a driver will read the body again.
 func (c *converter) unwrap(r *record, reading *Reading, visit func(*Reading) error) (err error) {
+	switch {
+	case string(r.member("voided").JSON) == "true":
+		return nil
+	case string(r.member("corrected").JSON) == "true" && c.o.Raw:
+		return errors.New("the readings of the message were corrected, which a driver would undo; leave out --raw")
+	}
+
 	if text := r.member("properties").text(); text != "" && json.Unmarshal([]byte(text), &reading.Properties) != nil {
 		return errors.New("the properties are not a JSON object of strings")
 	}

@@ -84,7 +84,15 @@ func Readings(row *history.Row) iter.Seq[device.Reading] {
 
 // Bounds returns the least and the greatest time that any query can find in a row. For a batch, that
 // includes the time of the message, which a query in a format other than JSON sees.
+//
+// It also includes the times of voided readings, which come back at once if the owner undoes the correction.
 func Bounds(row *history.Row) (least, greatest int64) {
+	if readings := device.Readings(row.Readings); readings.IsCorrected() {
+		original := *row
+		original.Readings = readings.Original()
+		row = &original
+	}
+
 	if r, ok := device.Readings(row.Readings).Single(); ok {
 		at := cmp.Or(r.Time, row.Time)
 		return at, at

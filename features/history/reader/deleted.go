@@ -28,7 +28,7 @@ func (q *query) copiedParts(ctx context.Context) ([]history.Part, manifest.Begin
 	if deleted := begin.Cause == manifest.SizeLimit || begin.Cause == manifest.Expired; !deleted || q.view == nil || q.filter.From >= begin.Time {
 		return fromFiles(q.filter), begin, nil
 	}
-	older := &query{Reader: q.Reader, source: q.source, filter: q.filter.Within(math.MinInt64, begin.Time), view: q.view}
+	older := &query{Reader: q.Reader, source: q.source, filter: q.filter.Within(math.MinInt64, begin.Time), view: q.view, corrected: q.corrected}
 	parts, logBegin, err := older.logParts(ctx, q.resumed.Position.Next)
 	if err != nil {
 		return nil, begin, err

@@ -117,7 +117,13 @@ type filePart struct {
 func (p *filePart) Info() history.PartInfo { return p.info }
 
 func (p *filePart) Scan(ctx context.Context, visit func(*history.Batch) error) error {
+	filter := p.filter
+	if unfiled := p.query.corrected.Unfiled(filter.Keys, p.info.Arrived()); unfiled != nil && filter.Columns&history.Readings != 0 {
+		filter.Columns = history.AllColumns
+		visit = (&correctingScan{set: p.query.corrected, unfiled: unfiled, visit: visit}).batch
+	}
+
 	return p.query.withFile(ctx, p.file, func(stored destination.File) error {
-		return p.footer.With(stored, &p.query.buffers).Parts(p.filter)[p.index].Scan(ctx, visit)
+		return p.footer.With(stored, &p.query.buffers).Parts(filter)[p.index].Scan(ctx, visit)
 	})
 }

@@ -1,6 +1,7 @@
 package reader
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -70,7 +71,7 @@ func lossesOfDeletions(deleted deletions.Set, f history.Filter) (all []history.L
 	for _, d := range deleted.After(0) {
 		if _, wanted := slices.BinarySearch(f.Keys, d.Device); (wanted || f.Keys == nil) && d.Through >= f.From {
 			loss := lossThrough(d.Through, reasons.LostToDeletion)
-			loss.Device, loss.GoneBy = d.Device, d.Through+deletionTakes
+			loss.Device, loss.GoneBy, loss.Times = d.Device, cmp.Or(d.Hidden, d.Through+deletionTakes), d.DecodeTimes()
 			all = append(all, loss)
 		}
 	}

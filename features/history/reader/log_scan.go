@@ -56,9 +56,18 @@ func (p *logPart) Scan(ctx context.Context, visit func(*history.Batch) error) er
 
 // overlay returns the correction of the part's readings, which may be nil, and the columns that a scan needs.
 func (p *logPart) overlay(ctx context.Context) (correct history.Reread, _ history.Columns, err error) {
-	if q := p.query; q.o.Overlay != nil && q.view.Devices && p.filter.Columns&history.Readings != 0 {
+	q := p.query
+	if !q.view.Devices || p.filter.Columns&history.Readings == 0 {
+		return nil, p.filter.Columns, nil
+	}
+
+	if q.o.Overlay != nil {
 		correct, err = q.o.Overlay(ctx, p.info.Arrived())
 	}
+	if q.corrected.MayHave(p.filter.Keys) {
+		correct = q.corrected.After(correct)
+	}
+
 	if correct == nil {
 		return nil, p.filter.Columns, err
 	}

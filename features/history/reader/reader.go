@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gemello/gemello/features/history/corrections"
 	"github.com/gemello/gemello/features/history/logsource"
 	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/features/history/rowfile"
@@ -40,6 +41,8 @@ type Options struct {
 	Setback func() windows.Span
 	// Overlay corrects the readings in the device log. It may be nil.
 	Overlay history.Overlay
+	// Corrections returns the owner's corrections of readings. It may be nil, and must not wait for the log.
+	Corrections func() (corrections.Set, error)
 	// QuickTimeout is how long a query waits for the location if the log covers the query's range. With 0,
 	// such a query waits as long as any other.
 	QuickTimeout time.Duration
@@ -104,6 +107,8 @@ type query struct {
 	filter history.Filter
 	pin    *manifest.Pin // nil if the source has no history
 
+	corrected corrections.Set
+
 	manifest   *manifest.Manifest // nil if no files are read
 	unreadable error              // why the manifest could not be loaded
 	timedOut   bool               // the location did not answer in time
@@ -119,8 +124,13 @@ type query struct {
 func (q *query) locateOnce(ctx context.Context) error {
 	moment := q.filter.Moment
 	if first, ok := moment.State(q.source).(*query); ok {
-		q.manifest, q.view, q.resumed = first.manifest, first.view, first.resumed
+		q.manifest, q.view, q.resumed, q.corrected = first.manifest, first.view, first.resumed, first.corrected
 		return nil
+	}
+
+	// The corrections come first, so that the manifest has the files of each correction that counts as filed.
+	if err := q.loadCorrections(); err != nil {
+		return err
 	}
 	err := q.locate(ctx, cmp.Or(q.o.QuickTimeout, manifestTimeout))
 	if q.timedOut && q.o.QuickTimeout > 0 && (err != nil || !q.logCovers(ctx)) {

@@ -66,6 +66,23 @@ func (w *Rewriter) Rewrite(ctx context.Context, r pastsql.Rewrite) error {
 	return nil
 }
 
+// Refile replaces readings in the files alone, because queries and repairs have followed already.
+func (w *Rewriter) Refile(ctx context.Context, devices []string, arrived windows.Span, read history.Reread) error {
+	// A copy that began before the change may have rows without it, so those must be in the files first.
+	if err := w.Recorder.Flush(ctx); err != nil {
+		return err
+	}
+
+	p := &piece{reread: read, pace: func() error { return w.Pace(ctx) }, devices: map[string]windows.Span{}}
+	r := recorder.Replacement{Devices: devices, Arrived: arrived, Read: p.read, Prepare: func([]string) error { return nil }}
+	for {
+		err := w.Recorder.Replace(ctx, r)
+		if !errors.Is(err, recorder.ErrCrowded) || !pause.For(ctx, retryInterval) {
+			return err
+		}
+	}
+}
+
 // nextPiece rewrites the newest piece of a period.
 func (w *Rewriter) nextPiece(ctx context.Context, r pastsql.Rewrite) (pastsql.Piece, error) {
 	w.working.Lock()

@@ -41,6 +41,7 @@ type attempt struct {
 	guards     map[string]*tables.Guard // by result topic
 	missing    map[string]doubts.Set    // see [recompute.Options]
 	unlisted   []string
+	frozenAt   func(device string, at windows.Tick) int64
 
 	took time.Duration
 	// The rows for the next commit, with their size and their numbers.
@@ -52,6 +53,7 @@ type attempt struct {
 // begin takes what the piece needs of the tables. It requires the lock.
 func (a *attempt) begin() {
 	a.missing, a.unlisted = a.worker.missingRows()
+	a.frozenAt = a.worker.ledger.FrozenAt(a.plan, a.piece)
 	a.guards = map[string]*tables.Guard{}
 	for _, t := range a.worker.ledger.Tables {
 		if t.Output != nil {
@@ -199,6 +201,7 @@ func (a *attempt) options(place *pastsql.RepairPlace) recompute.Options {
 	o := recompute.Options{
 		Past:     place.Options,
 		Twins:    place.Twins,
+		FrozenAt: a.frozenAt,
 		Now:      w.o.Now(),
 		Stamp:    a.closure.Stamp,
 		Followed: a.closure.Followed,

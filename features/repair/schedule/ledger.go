@@ -40,6 +40,9 @@ type Ledger struct {
 	// Outdated is only in the ledgers of earlier releases: see [Ledger.TakeReports].
 	Outdated Set `json:"outdated,omitempty"`
 
+	// Pinned has the event times whose readings see the twins of the moment Since.
+	Pinned Set `json:"pinned,omitempty"`
+
 	Requests []*Request `json:"requests,omitempty"`
 	// Rest has the windows that were still open when their requests were done. It has no ID and no state.
 	Rest *Request `json:"rest,omitempty"`
@@ -109,7 +112,7 @@ func (l *Ledger) Queue() doubts.Set { return doubts.Set(slices.Concat(l.Pending,
 
 // IsBlank reports whether the ledger has never had any work.
 func (l *Ledger) IsBlank() bool {
-	return len(l.Pending)+len(l.Round)+len(l.Requests)+len(l.Senders) == 0 && l.Repairs == 0 && l.Rest == nil && !l.HasReports()
+	return len(l.Pending)+len(l.Round)+len(l.Requests)+len(l.Senders)+len(l.Pinned) == 0 && l.Repairs == 0 && l.Rest == nil && !l.HasReports()
 }
 
 // Mark adds the windows that marks can affect. Without a plan, no repair can follow, so they become outdated.
@@ -130,6 +133,10 @@ func (l *Ledger) Mark(plan Plan, list []marks.Mark, now time.Time) {
 
 		for _, cause := range slices.Sorted(maps.Keys(byCause)) {
 			changed := windowsOf(byCause[cause], t.Affected, since)
+			if cause == reasons.OldCorrection { // a correction adds no reading, so it concerns no window before the table
+				changed = changed.Common(t.Past(windows.UpTo(windows.MaxTick))).OnGrid(t.Grid())
+			}
+
 			if cause == "" && plan != nil {
 				t.Reopen(changed, since)
 			} else {
@@ -257,5 +264,8 @@ func (l *Ledger) GiveUpQueue(now time.Time) {
 // Retire returns the ledger of a pipeline that has been deleted. A new pipeline of that name repairs its pending windows.
 func (l *Ledger) Retire() *Ledger {
 	queue := Set(l.Queue().With(doubts.AnyTime{}))
-	return &Ledger{Edition: l.Edition, Reach: l.Reach, Pending: queue, Result: Result{Kept: l.Result.Kept}, Outdated: l.Outdated, Tables: l.Tables}
+	return &Ledger{
+		Edition: l.Edition, Reach: l.Reach, Pending: queue, Pinned: l.Pinned,
+		Result: Result{Kept: l.Result.Kept}, Outdated: l.Outdated, Tables: l.Tables,
+	}
 }

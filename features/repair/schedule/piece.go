@@ -111,7 +111,7 @@ func (l *Ledger) Next(plan Plan, closed windows.Tick, now time.Time) (Piece, boo
 	}
 
 	l.turn++
-	return ready[l.turn%len(ready)], true
+	return l.beforePins(plan, ready[l.turn%len(ready)]), true
 }
 
 // Count adds rows that a piece has written or compared to the piece's report.
@@ -147,6 +147,7 @@ func (l *Ledger) Settle(plan Plan, p Piece, guards map[string]*tables.Guard, fou
 
 	var uncomputed doubts.Set
 	for topic, f := range found {
+		l.pin(p, f.Computed)
 		if t := l.Table(topic); t != nil && guards[topic] != nil {
 			t.Settle(piece, guards[topic], f, windows.TickOf(now))
 			uncomputed = slices.Concat(uncomputed, f.Kept.Where(needsNoConsent), f.Lacking)

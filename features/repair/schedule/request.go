@@ -131,6 +131,10 @@ func (l *Ledger) Request(plan Plan, repair pipelineapi.Repair) error {
 		return fmt.Errorf("%d repairs of the pipeline are already running; wait for them, or cancel them%.0w", maxRunning, device.ErrArgument)
 	}
 
+	if repair.PresentTwins && len(l.Pinned) >= maxPinned {
+		return fmt.Errorf("the pipeline already keeps the twins of earlier repairs for %d ranges; backdate the tags with 'gemello twin patch --since' instead%.0w", maxPinned, device.ErrArgument)
+	}
+
 	if len(l.Requests) >= maxRequests {
 		// Dry runs go first, because the status reports on the other requests.
 		oldest := slices.IndexFunc(l.Requests, func(r *Request) bool { return r.DryRun && r.State != pipelineapi.RepairRunning })

@@ -51,6 +51,8 @@ type Report struct {
 type Change struct {
 	Result   string   `json:"result"`
 	Warnings []string `json:"warnings,omitempty"`
+	// Previous is the device that had the sensor's name before an assignment. It keeps the readings so far.
+	Previous string `json:"previous,omitempty"`
 }
 
 // Roles says whether a device is a sensor, and of which rules it is the gateway.
@@ -135,7 +137,7 @@ func (o Options) apply(ctx context.Context, c *rest.Call) error {
 	}
 	leftovers := o.leftovers(ctx, &r)
 	result, err := o.Store.Apply(ctx, r, c.Audit)
-	return replyChange(c, Change{result, slices.Concat(o.problems(&r), leftovers, o.GroupTags().Warnings(TagWriters(r)...))}, err)
+	return replyChange(c, Change{Result: result, Warnings: slices.Concat(o.problems(&r), leftovers, o.GroupTags().Warnings(TagWriters(r)...))}, err)
 }
 
 // leftovers says what a rule that is about to be applied leaves as it is.
@@ -176,7 +178,10 @@ func (o Options) assign(ctx context.Context, c *rest.Call) error {
 	if assigned && slices.ContainsFunc(o.Store.Rules(), func(r store.Rule) bool { return r.Name == c.Path[4] && r.Via != old.Via }) {
 		out.Warnings = []string{fmt.Sprintf("the device %s no longer gets messages from the gateway %s, because a sensor has only one gateway", in.DeviceID, old.Via)}
 	}
-	return replyChange(c, out, o.Store.Assign(ctx, c.Path[4], in.Name, in.DeviceID, c.Audit))
+
+	previous, err := o.Store.Assign(ctx, c.Path[4], in.Name, in.DeviceID, c.Audit)
+	out.Previous = previous
+	return replyChange(c, out, err)
 }
 
 func (o Options) unassign(ctx context.Context, c *rest.Call) error {

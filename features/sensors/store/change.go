@@ -71,13 +71,13 @@ func (s *Store) Delete(ctx context.Context, name string, by device.Audit) error 
 }
 
 // Assign gives the messages with a sensor's name to an existing device. It replaces the earlier
-// assignments of that name and of that device.
-func (s *Store) Assign(ctx context.Context, ruleName, name, deviceID string, by device.Audit) error {
+// assignments of that name and of that device. It returns the other device that had the name, or "".
+func (s *Store) Assign(ctx context.Context, ruleName, name, deviceID string, by device.Audit) (previous string, _ error) {
 	generation, err := s.prepare(ctx, deviceID)
 	if err != nil {
-		return fmt.Errorf("cannot assign the device %.128q: %w", deviceID, err)
+		return "", fmt.Errorf("cannot assign the device %.128q: %w", deviceID, err)
 	}
-	return s.change(ctx, by, func(x *index) (entries []settings.Entry, _ error) {
+	err = s.change(ctx, by, func(x *index) (entries []settings.Entry, _ error) {
 		r := x.rules[ruleName]
 		switch {
 		case r == nil:
@@ -92,11 +92,12 @@ func (s *Store) Assign(ctx context.Context, ruleName, name, deviceID string, by 
 			return nil, fmt.Errorf("%w: the hub already has %d sensors, which is the limit; delete one first", rest.ErrConflict, MaxSensors)
 		}
 		if old := r.sensors[name]; old != nil && old.DeviceID != deviceID {
-			entries = append(entries, old.removal())
+			entries, previous = append(entries, old.removal()), old.DeviceID
 		}
 		a := Assignment{Rule: r.Name, Name: name, DeviceID: deviceID, Generation: generation, Via: r.Via, ViaGeneration: r.ViaGeneration}
 		return append(entries, audited(a.entry(""), "assign", r.Name+"/"+deviceID, by)...), nil
 	})
+	return previous, err
 }
 
 // Unassign ends the assignment of a sensor's name. The device stays.

@@ -76,6 +76,11 @@ func (r *repair) noteLossOfLeaf(out *output, leaf *sql.Query, loss history.Loss)
 		return
 	}
 
+	if loss.Reason == reasons.LostToDeletion {
+		r.noteErasure(out, leaf, loss)
+		return
+	}
+
 	reason := reasons.Reason{Code: loss.Reason}
 	obstacleOf := func(kind obstacleKind, late, early windows.Tick) obstacle {
 		events := loss.EventTimes(leaf.TimedByMeasurement(), late.Millis(), early.Millis())
@@ -121,6 +126,40 @@ func (r *repair) noteLossOfLeaf(out *output, leaf *sql.Query, loss history.Loss)
 	later.countedLive = !leaf.FromDevices || d.OnLate == "accept"
 	later.readable = windows.SpanOfMillis(loss.Arrived.FromMillis(), cmp.Or(loss.GoneBy, math.MaxInt64))
 	out.add(later, r.ends)
+}
+
+// noteErasure keeps the rows that may have counted readings which the owner has deleted. Any other row of their
+// windows is complete without those readings.
+func (r *repair) noteErasure(out *output, leaf *sql.Query, loss history.Loss) {
+	if r.piece.Force {
+		return
+	}
+
+	keep := func(events []windows.Span, late, early windows.Tick, countedLive bool) {
+		why := cause{kind: laterLoss, reason: reasons.Reason{Code: reasons.LostToDeletion}, countedLive: countedLive}
+		readable := windows.SpanOfMillis(0, cmp.Or(loss.GoneBy, math.MaxInt64))
+
+		for _, s := range events {
+			ends := out.query.Affected(s.Widen(late, early).Common(windows.Since(0)))
+			out.add(obstacle{cause: why, ends: ends, device: loss.Device, readable: readable}, r.ends)
+		}
+	}
+
+	d := &r.definition
+	times := cmp.Or(loss.Times, history.TimesThrough(loss.Arrived.ToMillis()))
+
+	switch {
+	case leaf.Timestamp == nil:
+		keep(times.Arrived, 0, 0, true)
+	case !leaf.TimedByMeasurement(): // only the query knows the event times, and a late reading can have had any
+		keep(times.Arrived, d.Late, d.Early, true)
+		keep(times.Arrived, windows.MaxSpan, 0, d.OnLate == "accept")
+	case d.Repair == 0: // such a pipeline may have moved a late reading to its arrival
+		keep(times.Arrived, d.Late, 0, true)
+		keep(times.Measured, 0, 0, true)
+	default:
+		keep(times.Measured, 0, 0, true)
+	}
 }
 
 // tickOf converts Unix milliseconds, which may lie beyond the range of datetimes.

@@ -36,7 +36,7 @@ const (
 	missingInput obstacleKind = iota
 	// laterLoss stands for lost records that arrived after the windows had closed. Any of them can have been a
 	// late reading. That forbids a change only if the written row can have counted the reading, because otherwise
-	// one gap would end all repairs of the time before it.
+	// one gap would end all repairs of the time before it. Erased records count in the same way.
 	laterLoss
 	// earlierRow forbids adding a row, which would double a row that it cannot replace.
 	earlierRow
@@ -77,6 +77,9 @@ type obstacles struct {
 // maxListed is the length of a list from which an obstacle is merged with any other of its cause.
 const maxListed = 16
 
+// maxErased takes the place of maxListed for an erasure, which must spare the windows between a device's readings.
+const maxErased = 512
+
 // add adds an obstacle of an output, if the obstacle concerns some of the given ends.
 func (out *output) add(o obstacle, within windows.Span) {
 	o.ends = out.endsIn(o.ends.Common(within))
@@ -111,6 +114,9 @@ func (out *output) endBefore(t windows.Tick) windows.Tick {
 func merge(list []obstacle, o obstacle, grid *windows.Window) []obstacle {
 	near := windows.Between(grid.PreviousEnd(o.ends.First()), grid.NextEnd(o.ends.Last()))
 	full := len(list) >= maxListed
+	if o.reason.Code == reasons.LostToDeletion {
+		full = len(list) >= maxErased
+	}
 	at := slices.IndexFunc(list, func(known obstacle) bool {
 		losesNothing := known.readable == o.readable && known.ends.Overlaps(near)
 		return known.cause == o.cause && (losesNothing || full)

@@ -48,6 +48,8 @@ type Options struct {
 	Past past.Options
 	// Twins is nil if no sender has a twin.
 	Twins history.Twins
+	// FrozenAt is [past.Replay.FrozenAt].
+	FrozenAt func(device string, at windows.Tick) int64
 	// Followed and Index save reading, and may be nil: see [past.Replay]. The pieces of one request share an index.
 	Followed []string
 	Index    *past.TimeIndex

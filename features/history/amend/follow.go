@@ -1,0 +1,136 @@
+package amend
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/gemello/gemello/features/history/corrections"
+	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
+)
+
+const (
+	roundInterval = 5 * time.Second
+	// leftBehind is the age from which the leader announces a change. A backdated tag must have been stored or
+	// refused by then, so it is longer than a request to a partition can take.
+	leftBehind = 40 * time.Second
+	// The files follow once the owner has paused for fileAfterPause, or fileAtLatest after a change. A series of
+	// corrections thus replaces each file once.
+	fileAfterPause, fileAtLatest = time.Minute, 15 * time.Minute
+
+	expiryInterval = time.Hour
+	day            = 24 * time.Hour
+)
+
+// announceNow takes step 2 for a change that this node has just made. The change holds even if that fails.
+func (s *Service) announceNow(ctx context.Context, c corrections.Change) {
+	if err := s.announce(ctx, c); err != nil {
+		s.Logger.Info("repairs and latest values will follow a correction later", "device", c.Device, "err", err)
+	}
+}
+
+func (s *Service) announce(ctx context.Context, c corrections.Change) error {
+	if err := s.Mark(ctx, c); err != nil {
+		return fmt.Errorf("cannot start the repairs: %w", err)
+	}
+	if c.Correction == nil {
+		return s.Store.End(ctx, c)
+	}
+
+	// A damaged file has its own warning, and must not keep the other files from following.
+	err := s.correctLatest(ctx, c.Device, c.Correction)
+	if _, isDamaged := errors.AsType[*history.FileError](err); err != nil && !isDamaged {
+		return fmt.Errorf("cannot correct the latest values: %w", err)
+	}
+	return s.Store.Announced(ctx, c)
+}
+
+// Lead does the work of the history's leader until ctx ends.
+func (s *Service) Lead(ctx context.Context) {
+	expired, failing := s.Now(), false
+
+	for pause.Tick(ctx, roundInterval) {
+		err := s.follow(ctx)
+		if now := s.Now(); err == nil && now.Sub(expired).Abs() >= expiryInterval {
+			expired, err = now, s.expire(ctx)
+		}
+
+		if err != nil && !failing && ctx.Err() == nil {
+			s.Logger.Warn("cannot complete the corrections of the past; the hub keeps trying", "err", err)
+		}
+		failing = err != nil
+	}
+}
+
+// follow takes the steps that are due.
+func (s *Service) follow(ctx context.Context) error {
+	set, err := s.Store.Known()
+	age := func(c corrections.Change) time.Duration { return s.Now().Sub(timeOf(c.Time)).Abs() }
+
+	var unfiled []corrections.Change
+	for _, c := range set.Changes() {
+		switch {
+		case c.Announced:
+			unfiled = append(unfiled, c)
+		case age(c) >= leftBehind:
+			err = errors.Join(err, s.announce(ctx, c))
+		}
+	}
+
+	if len(unfiled) == 0 || (age(unfiled[len(unfiled)-1]) < fileAfterPause && age(unfiled[0]) < fileAtLatest) {
+		return err
+	}
+	return errors.Join(err, s.file(ctx, unfiled))
+}
+
+// file takes step 3, for one day of arrival at a time, because merges and imports wait meanwhile.
+func (s *Service) file(ctx context.Context, changes []corrections.Change) error {
+	devicesOf := map[int64][]string{} // by the day's first millisecond
+	for _, c := range changes {
+		arrived := c.Correction.Arrived
+		for at := timeOf(arrived.From).Truncate(day); at.UnixMilli() < arrived.To && s.File != nil; at = at.Add(day) {
+			devicesOf[at.UnixMilli()] = append(devicesOf[at.UnixMilli()], c.Device)
+		}
+	}
+
+	for _, from := range slices.Sorted(maps.Keys(devicesOf)) {
+		devices := slices.Compact(slices.Sorted(slices.Values(devicesOf[from])))
+		if err := s.File(ctx, devices, windows.SpanOfMillis(from, from+day.Milliseconds())); err != nil {
+			return fmt.Errorf("cannot replace the files of %s: %w", timeOf(from).Format(time.DateOnly), err)
+		}
+	}
+	return s.Store.End(ctx, changes...)
+}
+
+// expire removes the corrections, and the tags of deleted devices, that are older than all readings.
+func (s *Service) expire(ctx context.Context) error {
+	kept, err := s.Keeps(ctx)
+	before := s.Now().UnixMilli() - kept.Milliseconds() - day.Milliseconds()
+	if err != nil || before <= 0 {
+		return err
+	}
+
+	// Readings outlast their retention if the hub has been off.
+	snapshot, err := s.Reader.Open(ctx, history.Devices, history.Filter{To: before, Columns: history.Time})
+	if err != nil {
+		return err
+	}
+	defer snapshot.Close()
+
+	for _, im := range snapshot.Imports {
+		before = min(before, im.Time)
+	}
+	for _, part := range snapshot.Parts {
+		if info := part.Info(); info.Imported == 0 {
+			before = min(before, info.MinTime)
+		} else {
+			before = min(before, info.Imported)
+		}
+	}
+	return errors.Join(s.Store.Expire(ctx, before), s.Fleet.ExpireRemains(ctx, timeOf(before)))
+}

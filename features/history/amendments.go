@@ -1,0 +1,153 @@
+package history
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/partition/marks"
+	"github.com/gemello/gemello/actors/streams/catalog"
+	"github.com/gemello/gemello/features/history/amend"
+	"github.com/gemello/gemello/features/history/corrections"
+	"github.com/gemello/gemello/features/history/recorder"
+	"github.com/gemello/gemello/features/history/witness"
+	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/hub/pastsql"
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/reasons"
+)
+
+// newAmendments returns the service that corrects the past.
+func newAmendments(p *hub.Parts, needs Needs, past pastsql.Service, rewriting *rewriter) *amend.Service {
+	o := amend.Options{
+		Store: rewriting.corrections, Reader: rewriting.Reader, Fleet: p.Actors.Registry, Types: needs.Types,
+		Ready:  func() error { return p.Actors.CheckLevel(actors.LevelCorrections, "corrections of the past") },
+		Mark:   func(ctx context.Context, c corrections.Change) error { return markChange(ctx, p, c) },
+		Advice: func(c corrections.Change) []string { return adviceOn(p, c) },
+		Keeps: func(ctx context.Context) (time.Duration, error) {
+			kept, err := past.Keeps(ctx, history.Devices)
+			return kept.Longest(), err
+		},
+		Now: past.Now, Logger: p.Logger, Registerer: p.Registerer,
+	}
+
+	if rewriting.Recorder != nil {
+		o.File = rewriting.fileCorrections
+	}
+	return amend.New(o)
+}
+
+// fileCorrections implements [amend.Options.File].
+func (w *rewriter) fileCorrections(ctx context.Context, devices []string, arrived windows.Span) error {
+	return w.Refile(ctx, devices, arrived, func(row *history.Row, _ int64) ([]byte, error) { return w.Corrected(row) })
+}
+
+// Corrected implements [pastsql.Rewriter].
+func (w *rewriter) Corrected(row *history.Row) ([]byte, error) {
+	set, err := w.corrections.Known()
+	if err != nil {
+		return nil, err
+	}
+	return set.Apply(row)
+}
+
+// markChange implements [amend.Options.Mark].
+func markChange(ctx context.Context, p *hub.Parts, c corrections.Change) error {
+	shared := p.Actors.SharedSettings()
+	if err := shared.CatchUpShared(ctx); err != nil {
+		return err
+	}
+
+	// A backfill reads the log, which has none of this.
+	changed := c.Period.Span().Common(windows.UpTo(windows.TickOfMillis(c.Time)))
+	if c.Correction != nil {
+		changed = c.Correction.Arrived.Span().Join(c.Correction.Measured.Span())
+	}
+
+	facts := witness.Store{Settings: shared}
+	if err := facts.Change(ctx, history.Devices, func(f *witness.Facts) { f.Rewritten.Extend(changed) }); err != nil {
+		return err
+	}
+
+	readers, err := importReaders(p)
+	var list []marks.Mark
+	for i := range readers {
+		list = append(list, marksOfChange(&readers[i], c)...)
+	}
+
+	if len(list) == 0 {
+		return err
+	}
+	return p.Actors.Catalog.AppendMarks(ctx, list)
+}
+
+// marksOfChange returns the marks by which a pipeline follows a change.
+func marksOfChange(r *catalog.Repairable, c corrections.Change) []marks.Mark {
+	exact := *r
+	exact.OwnTime = false // eventsOf has allowed for that
+
+	var spans []recorder.DeviceSpan
+	for _, events := range eventsOf(r, c) {
+		spans = append(spans, recorder.DeviceSpan{Device: c.Device, Span: events})
+	}
+
+	list := marksOf(&exact, c.Time, spans)
+	for i := range list {
+		if list[i].Cause != "" {
+			list[i].Cause = reasons.OldCorrection
+		}
+	}
+	return list
+}
+
+// eventsOf returns the event times at which a change can affect a pipeline's rows.
+func eventsOf(r *catalog.Repairable, c corrections.Change) (events []windows.Span) {
+	if c.Correction == nil {
+		if slices.ContainsFunc(c.Tags, r.Plan.ReadsTag) {
+			events = append(events, c.Period.Span())
+		}
+		return events
+	}
+
+	// The corrected fields do not narrow this, because a reread may have renamed them, and a value can bring a voided
+	// reading back.
+	chosen := c.Correction
+	for _, leaf := range r.Plan.Leaves() {
+		switch {
+		case !leaf.FromDevices:
+		case leaf.Timestamp == nil:
+			events = append(events, chosen.Arrived.Span())
+		case leaf.TimedByMeasurement():
+			events = append(events, chosen.Measured.Span())
+		default: // only the query knows the event times
+			events = append(events, chosen.Arrived.Span().Join(chosen.Measured.Span()).Widen(max(r.Repair, r.Late), r.Early))
+		}
+	}
+	return events
+}
+
+// adviceOn implements [amend.Options.Advice].
+func adviceOn(p *hub.Parts, c corrections.Change) (list []string) {
+	all, _ := p.Actors.Catalog.Repairables() // the status of the pipelines has the error
+
+	for i := range all {
+		r := &all[i]
+		events := eventsOf(r, c)
+		if len(events) == 0 || r.Repair != 0 {
+			continue
+		}
+
+		first := slices.MinFunc(events, func(a, b windows.Span) int { return cmp.Compare(a.After, b.After) }).FromMillis()
+		list = append(list, fmt.Sprintf("pipeline %s has no setting repair; to correct its rows, run 'gemello pipeline repair %[1]s --from %s'",
+			r.Name, time.UnixMilli(max(first-1, 0)).UTC().Format(time.RFC3339)))
+	}
+
+	if c.Correction != nil {
+		list = append(list, p.Actors.Catalog.BeyondRepair()...)
+	}
+	return list
+}

@@ -1,0 +1,179 @@
+package corrections
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/features/history/measured"
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
+)
+
+const (
+	// MaxRuns limits the size of a correction. Only messages outside the range that have arrived between the
+	// chosen messages cause further runs.
+	MaxRuns = 500
+	// maxOthers limits [Correction.Others].
+	maxOthers = 32
+)
+
+// Chooser makes a correction of the rows that it is shown.
+type Chooser struct {
+	// Correction must have its Module and Fields. The chooser adds the runs, the extent and the count.
+	Correction
+	// Times has the times of measurement to choose.
+	Times windows.Span
+	// Adds also chooses the readings that lack the corrected fields, but only the first of them.
+	Adds bool
+
+	open    map[int32]int // by partition, the index of the run that the next row can continue
+	sparse  bool          // a chosen reading lacks a field
+	members []string
+	seen    bool
+}
+
+// Add takes the next row of the device, in the order of arrival.
+func (c *Chooser) Add(row *history.Row) error {
+	if c.Module != "" && c.Module != string(row.Module) {
+		return nil
+	}
+
+	m := messageOf(row)
+	chosen, readings := c.choose(m, row)
+	isWhole := c.IsVoid() && len(chosen) == readings
+	if readings == 0 { // a message without readings counts for its own time
+		isWhole = isWhole && len(c.Fields) == 0 && c.Times.HasMillis(measured.Message(row))
+	}
+	if isWhole && readings == 0 {
+		c.Measured.Extend(windows.WholeMillisecond(measured.Message(row)))
+	}
+
+	if isWhole {
+		c.addRow(row)
+	} else {
+		delete(c.open, row.Partition)
+		c.addReadings(row, chosen)
+	}
+
+	if len(c.Runs) > MaxRuns {
+		return fmt.Errorf("%w: the readings are scattered over more than %d stretches of messages; choose a shorter range", device.ErrArgument, MaxRuns)
+	}
+	if isWhole || len(chosen) > 0 {
+		c.Arrived.Extend(windows.WholeMillisecond(row.Time))
+	}
+	return nil
+}
+
+// choose returns the numbers of the chosen readings of a row, and how many readings the row has.
+func (c *Chooser) choose(m *message, row *history.Row) (chosen []int, readings int) {
+	for _, l := range m.lines {
+		if l.number < 0 {
+			continue
+		}
+		readings++
+
+		at := cmp.Or(l.Time, row.Time)
+		if !c.Times.HasMillis(at) {
+			continue
+		}
+
+		// Devices may send their fields in separate messages. Voiding a missing field does no harm, and saves runs.
+		r := readingOf(l.Reading)
+		hasField := slices.ContainsFunc(c.Fields, func(f Field) bool { return r.has(f.Name) })
+		if c.IsVoid() || hasField || (c.Adds && !c.seen) {
+			chosen = append(chosen, l.number)
+			c.Measured.Extend(windows.WholeMillisecond(at))
+			c.noteMembers(r)
+		}
+	}
+	return chosen, readings
+}
+
+// noteMembers collects what [Correction.renamed] needs.
+func (c *Chooser) noteMembers(r *reading) {
+	for i := range c.Fields {
+		f := &c.Fields[i]
+		value := r.get(f.Name)
+		c.sparse = c.sparse || value == nil
+
+		if !c.seen {
+			f.Was = value
+		} else if !bytes.Equal(f.Was, value) {
+			f.Was = nil
+		}
+	}
+	c.seen = true
+
+	for _, m := range r.members {
+		if len(c.members) <= maxOthers && !slices.Contains(c.members, m.name) {
+			c.members = append(c.members, m.name)
+		}
+	}
+
+	c.Others = nil
+	if len(c.Fields) == 1 && !c.sparse && len(c.members) <= maxOthers {
+		c.Others = c.members
+	}
+}
+
+func (c *Chooser) addRow(row *history.Row) {
+	if i, isOpen := c.open[row.Partition]; isOpen {
+		c.Runs[i].To = placeOf(row)
+		return
+	}
+
+	if c.open == nil {
+		c.open = map[int32]int{}
+	}
+	c.open[row.Partition] = len(c.Runs)
+	c.Runs = append(c.Runs, Run{Partition: row.Partition, From: placeOf(row), To: placeOf(row)})
+}
+
+func (c *Chooser) addReadings(row *history.Row, numbers []int) {
+	for i, number := range numbers {
+		if i > 0 && numbers[i-1] == number-1 {
+			c.Runs[len(c.Runs)-1].Count++
+			continue
+		}
+		c.Runs = append(c.Runs, Run{Partition: row.Partition, From: placeOf(row), To: placeOf(row), Skip: number, Count: 1})
+	}
+}
+
+// Difference is a reading that a correction or an undo changes. Before or After is nil if the reading is voided.
+type Difference struct {
+	Time          int64
+	Before, After []byte
+}
+
+// Differences returns the readings of a row that differ under two lists.
+func Differences(row *history.Row, before, after List) (all []Difference) {
+	old, next := before.message(row), after.message(row)
+
+	for i, l := range old.lines {
+		was, is := l.shown(), next.lines[i].shown()
+		if !bytes.Equal(was, is) || !bytes.Equal(l.Unfit, next.lines[i].Unfit) {
+			all = append(all, Difference{Time: cmp.Or(l.Time, row.Time), Before: was, After: is})
+		}
+	}
+
+	if len(old.lines) == 0 && old.changed != next.changed { // the body is not JSON
+		all = append(all, Difference{Time: measured.Message(row)})
+	}
+	return all
+}
+
+func (l *line) shown() []byte {
+	switch {
+	case l.voided:
+		return nil
+	case l.Error != nil:
+		return l.Error
+	}
+	return l.JSON
+}
+
+// HasField reports whether a reading has a value for a field, or had one that was unfit.
+func HasField(r device.Reading, name string) bool { return readingOf(r).has(name) }
