@@ -30,6 +30,7 @@ type snapshot struct {
 	next  map[int32]int64 // by partition
 	rows  map[string]pipeline.Rows
 	bytes int
+	newestWindows
 
 	skipped     int    // records that are no row
 	lastSkipped string // the place of the last one, and why
@@ -52,9 +53,21 @@ func (s *Store) ReadTopic(ctx context.Context, topic, registry string, rules win
 	return t.sorted()
 }
 
-// read reads the committed records that have come since the last call, and reports whether there
-// were any. A topic that was made again is read from its start.
+// read reads the committed records that have come since the last call, and reports whether there were any.
 func (t *snapshot) read(ctx context.Context, log *eventlog.Log, rowOf rowReader) (changed bool, err error) {
+	changed, err = t.readOn(ctx, log, rowOf)
+
+	// The snapshot does not keep earlier windows, so it must look for the one that takes a withdrawn row's place.
+	for err == nil && t.lostRow {
+		t.rewind()
+		changed = true
+		_, err = t.readOn(ctx, log, rowOf)
+	}
+	return changed, err
+}
+
+// readOn reads up to the present end of the topic. A topic that was made again is read from its start.
+func (t *snapshot) readOn(ctx context.Context, log *eventlog.Log, rowOf rowReader) (changed bool, err error) {
 	info, err := log.Topic(ctx, t.topic)
 	if err != nil {
 		return false, err
@@ -145,19 +158,36 @@ func (t *snapshot) apply(p int32, r *eventlog.Record, row []byte, err error) err
 	if _, framed := payload.SchemaID(r.Key); framed && t.registry != "" {
 		key = key[payload.FrameBytes:] // the row stays the same when its key gets a new schema
 	}
-	if old, found := t.rows[key]; found {
-		t.bytes -= len(key) + len(old) + rowOverhead
-		delete(t.rows, key)
+
+	if t.takes(key, r) {
+		t.replace(key, b.Rows())
 	}
-	if len(r.Value) == 0 {
-		return nil
-	}
-	t.rows[key] = pipeline.Rows(strings.Clone(string(b.Rows()))) // without the builder's spare room
-	if t.bytes += len(key) + len(b.Rows()) + rowOverhead; t.bytes > maxSnapshotBytes {
+	if t.bytes+t.labelBytes() > maxSnapshotBytes {
 		t.rows = nil
 		return fmt.Errorf("%w of %d MiB as JSON; delete keys from the topic", pipeline.ErrReferenceSize, pipeline.MaxReferenceBytes>>20)
 	}
 	return nil
+}
+
+// replace gives a key a row, or deletes the key if the row is empty.
+func (t *snapshot) replace(key string, row pipeline.Rows) {
+	if old, found := t.rows[key]; found {
+		t.bytes -= len(key) + len(old) + rowOverhead
+		delete(t.rows, key)
+	}
+
+	if row != "" {
+		t.rows[key] = pipeline.Rows(strings.Clone(string(row))) // without the builder's spare room
+		t.bytes += len(key) + len(row) + rowOverhead
+	}
+}
+
+// rewind forgets what has been read, apart from the withdrawals.
+func (t *snapshot) rewind() {
+	*t = snapshot{
+		origin: t.origin, id: t.id, next: map[int32]int64{}, rows: map[string]pipeline.Rows{},
+		newestWindows: newestWindows{withdrawn: t.withdrawn},
+	}
 }
 
 // sorted returns the rows in the order of their keys, which does not depend on compaction.
