@@ -22,6 +22,9 @@ func (t *taker) writeFormerTwins(ctx context.Context, out *backupfile.Writer) er
 
 	for p := range t.Partitions {
 		err := t.Twins.FormerTwins(ctx, p, paths, func(key, value []byte) error {
+			if erased, err := t.erasures.coversFormerTwin(key, value); erased || err != nil {
+				return err
+			}
 			return out.Add(&backupfile.Entry{Kind: backupfile.KindTopic, Key: t.topics.TwinHistory + "/" + string(key), Value: value})
 		})
 		if err != nil {

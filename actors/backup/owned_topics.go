@@ -27,6 +27,9 @@ type OwnedTopic struct {
 	Backup backupfile.Kind
 	// Omit reports whether backups leave out a key, such as one whose value is an offset. It may be nil.
 	Omit func(key string) bool
+	// Erase returns a record's value without the data of erased devices, or nil to leave the record out. It is
+	// called only if there are erasures, and may be nil.
+	Erase func(key string, value []byte, erased Erasures) ([]byte, error)
 	// OwnClaim is nil unless the feature stores the claim in a separate, backed-up setting. It reports
 	// whether the settings have the claim, and which topics a restore then creates if they are missing.
 	OwnClaim func(settings map[string][]byte) (claimed bool, create []eventlog.TopicSpec)
@@ -49,6 +52,17 @@ func (t *OwnedTopic) isClaimed(hub string, s *settings.Settings) bool {
 	return claimed
 }
 
+// backedUp returns the value that a backup has of a record, or nil.
+func (t *OwnedTopic) backedUp(key string, value []byte, erased Erasures) ([]byte, error) {
+	switch {
+	case t.Omit != nil && t.Omit(key):
+		return nil, nil
+	case t.Erase != nil && len(erased) > 0:
+		return t.Erase(key, value, erased)
+	}
+	return value, nil
+}
+
 // gatherOwnedTopics copies the records of the features' topics, in the order of the file. Each
 // feature limits the size of its records.
 func (t *taker) gatherOwnedTopics(ctx context.Context) error {
@@ -63,9 +77,14 @@ func (t *taker) gatherOwnedTopics(ctx context.Context) error {
 		}
 
 		for key, value := range records {
-			if topic.Omit != nil && topic.Omit(key) {
+			value, err := topic.backedUp(key, value, t.erasures)
+			if err != nil {
+				return fmt.Errorf("cannot back up %s: %w", topic.Owner, err)
+			}
+			if value == nil {
 				continue
 			}
+
 			t.header.Announce(topic.Backup)
 			t.owned = append(t.owned, backupfile.Entry{Kind: topic.Backup, Key: topic.keyPrefix() + key, Value: value})
 		}

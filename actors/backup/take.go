@@ -73,6 +73,7 @@ type taker struct {
 	header    *backupfile.Header
 	ranges    []deviceRange     // by partition
 	values    map[string][]byte // the settings, with the positions of pipelines
+	erasures  Erasures
 	owned     []backupfile.Entry
 	twinPaths [][]string // that pipelines read
 	actors    *actorSnapshot
@@ -92,6 +93,11 @@ func (t *taker) gather(ctx context.Context) (err error) {
 	}
 	ofActors := actorOptions{hub: t.Hub, log: t.Log, dir: t.Dir, now: time.Now, await: t.Pipelines.AwaitActors}
 	awaitActors(ctx, ofActors, t.Settings.Snapshot())
+
+	t.erasures, err = erasuresOf(t.Settings.Snapshot())
+	if err != nil {
+		return err
+	}
 
 	// The settings must not be older than the state that a feature has derived from them.
 	if err := t.gatherOwnedTopics(ctx); err != nil {

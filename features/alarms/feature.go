@@ -71,6 +71,9 @@ func topics(hubName string) []backup.OwnedTopic {
 		TopicSpec: eventlog.AlarmStateTopic(hubName), Owner: "the alarms", Level: actors.LevelAlarms, Backup: backupfile.KindAlarm,
 		// The records whose keys begin with a capital letter have offsets, which mean nothing in another log.
 		Omit: func(key string) bool { return key != "" && key[0] >= 'A' && key[0] <= 'Z' },
+		Erase: func(key string, value []byte, erased backup.Erasures) ([]byte, error) {
+			return tracker.WithoutErased(key, value, erased)
+		},
 		OwnClaim: func(values map[string][]byte) (bool, []eventlog.TopicSpec) {
 			if events, claimed := settings.ParseAlarmTopic(values[settings.AlarmTopic]); claimed {
 				return true, []eventlog.TopicSpec{eventlog.AlarmEventsTopic(events)}

@@ -138,7 +138,10 @@ func (c *Count) line(r Remedies) string {
 	if r.rule && c.Kind == OutOfOrder && c.Span > windows.Hour { // the limit of --out-of-order
 		advice = "no rule can wait that long; unless the device uploads late, correct its clock or time zone, or set max_age in its driver"
 	}
-	return fmt.Sprintf("%s %s %s (%s); %s", number, subject, what, c.Example, advice)
+	if c.Example != "" {
+		what += " (" + c.Example + ")"
+	}
+	return fmt.Sprintf("%s %s %s; %s", number, subject, what, advice)
 }
 
 const namedSenders = 3
@@ -151,8 +154,14 @@ func (c *Count) sendersText() string {
 			names = append(names, strconv.Quote(s.Name))
 		}
 	}
-	if len(names) == 0 || c.N == 1 { // the example names its own sender
+
+	switch {
+	case len(names) == 0:
 		return ""
+	case c.N == 1 && c.Example != "": // the example names its own sender
+		return ""
+	case c.N == 1:
+		return ", from " + names[0]
 	}
 	return ", most often from " + strings.Join(names, ", ")
 }
