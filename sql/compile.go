@@ -52,6 +52,8 @@ type Options struct {
 	Functions map[string]string
 	// References are the names of the reference data that the script may join.
 	References []string
+	// TopicReferences are those of References that follow a topic. They matter only to [RepairPlanOf].
+	TopicReferences []string
 	// Assume accepts calls of functions, and joins with reference data, that the options lack. Each
 	// gets a warning. The queries can be checked but not run.
 	Assume bool
@@ -332,6 +334,7 @@ func (u *compilation) finish(queries []*Query, o *syntax.Ordering) {
 		}
 		q.NewFeature, q.ReadsCreationTime = u.newFeature, u.creationTime
 		q.NewerRules = u.newerRules
+		q.topicReferences = u.o.TopicReferences
 		for _, in := range q.Nodes() {
 			in.limits.shares = (len(queries) + fullShares - 1) / fullShares
 			in.hash = sync.OnceValue(func() string { return hashOfPlans(in) })

@@ -122,6 +122,8 @@ type Query struct {
 	// Listed has the names of the columns that the table of the source lists.
 	Listed []string
 
+	topicReferences []string // see Options.TopicReferences
+
 	partitionKey    string
 	keyOutput       string  // of a projection over records: the column that has the partition key
 	partitionKeyAt  int     // among Keys

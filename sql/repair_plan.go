@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -27,12 +28,9 @@ type RepairPlan struct {
 // RepairPlanOf returns the plan for all queries of a pipeline. The text of an error can follow "the
 // pipeline cannot be repaired, because".
 func RepairPlanOf(queries []*Query) (*RepairPlan, error) {
-	if names := JoinedReferences(queries); len(names) > 0 {
-		return nil, fmt.Errorf("the query joins the reference data %s, whose earlier versions the hub does not keep; use tags of the twin instead", names[0])
-	}
 	p := &RepairPlan{PerDevice: true, leaves: Leaves(queries)}
 	for _, q := range queries {
-		if err := q.checkRepair(); err != nil {
+		if err := cmp.Or(q.checkRepair(), q.checkRepairedJoins()); err != nil {
 			return nil, err
 		}
 		if q.Part() == 0 {
@@ -47,7 +45,11 @@ func RepairPlanOf(queries []*Query) (*RepairPlan, error) {
 func (q *Query) checkRepair() error {
 	for _, n := range q.Nodes() {
 		if construct := n.unrepairable(); construct != "" {
-			return fmt.Errorf("the query has %s; repairs work only for tumbling and hopping windows", construct)
+			advice := ""
+			if q.RunsOverThePast() {
+				advice = "; to count late readings at their time, run the query with gemello sql --by measured"
+			}
+			return fmt.Errorf("the query has %s; repairs work only for tumbling and hopping windows%s", construct, advice)
 		}
 		if n.IsLeaf() && n.FromDevices {
 			if err := n.checkStoredFields(); err != nil {
@@ -62,6 +64,26 @@ func (q *Query) checkRepair() error {
 		return errors.New("the query uses APPLY after its last window, so a window has several rows for one group; move APPLY into a second pipeline")
 	}
 	return fmt.Errorf("the query that writes to %s has no tumbling or hopping window", q.Into)
+}
+
+// checkRepairedJoins returns an error if the query joins reference data that follows a topic. A repair joins the
+// present version, and every record of such a topic would make all past rows outdated.
+func (q *Query) checkRepairedJoins() error {
+	for _, name := range q.topicReferences {
+		if slices.Contains(JoinedReferences([]*Query{q}), strings.ToLower(name)) {
+			return fmt.Errorf("the query joins the reference data %s, which follows a topic and so keeps changing; "+
+				"upload the data as a file, or put it into tags", name)
+		}
+	}
+	return nil
+}
+
+// RunsOverThePast reports whether gemello sql can run the query. That command has no actors, reference data or
+// JavaScript functions.
+func (q *Query) RunsOverThePast() bool {
+	parts := q.Parts()
+	callsFunctions := slices.ContainsFunc(parts, func(part *Query) bool { return len(part.UserFunctions()) > 0 })
+	return !callsFunctions && len(Actors(parts)) == 0 && len(JoinedReferences(parts)) == 0
 }
 
 // unrepairable names the node's operator, unless repairs support that operator.

@@ -37,6 +37,8 @@ type Meaning struct {
 	Plan string `json:"plan"`
 	// Shape changes with the windows and the grouping, after which new rows no longer replace the old ones.
 	Shape uint32 `json:"shape"`
+	// References is a digest of the reference data that the queries join, or empty if they join none.
+	References string `json:"references,omitempty"`
 }
 
 // Hole is a span of rows that a source of a pipeline may lack since a restore by an earlier release.

@@ -88,16 +88,24 @@ func (c *chains) lostCorrections(leaf *sql.Query, seen map[*output]bool) string 
 
 // remedyForCorrections says how the reader of a link can get its writer's corrections.
 func (l link) remedyForCorrections() string {
-	if len(sql.JoinedReferences(l.reader.Parts())) > 0 {
-		return "a query with reference data cannot be repaired, so join that data in the database of a sink, or put the data into tags that the writer reads"
-	}
-	if !l.reader.KeepsState() {
+	_, obstacle := sql.RepairPlanOf(l.reader.Parts())
+	joins := len(sql.JoinedReferences(l.reader.Parts())) > 0
+
+	switch {
+	case obstacle == nil:
+		return "add that setting to the reader"
+
+	case joins && !l.reader.KeepsState():
+		return "a repair needs a window and reference data from a file, so group this reader's rows by the writer's window, and add that setting"
+
+	case joins:
+		// gemello sql has no reference data, so it cannot take the reader's place.
+		return "this reader cannot be repaired, because " + obstacle.Error()
+
+	case !l.reader.KeepsState():
 		return "move this reader's conditions and columns into the writer, or into the next pipeline of the chain"
 	}
-	if _, err := sql.RepairPlanOf(l.reader.Parts()); err != nil {
-		return "this reader's query cannot be repaired, so read the corrected rows with gemello sql or a dashboard"
-	}
-	return "add that setting to the reader"
+	return "this reader's query cannot be repaired, so read the corrected rows with gemello sql or a dashboard"
 }
 
 // emptyWriterWarnings names the writers that hold up a reader because their sources have had no record.

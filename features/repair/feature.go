@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/features/repair/follower"
 	"github.com/gemello/gemello/features/repair/leader"
+	"github.com/gemello/gemello/features/repair/schedule"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/persistence/backupfile"
@@ -67,7 +68,12 @@ func Feature(exports *Exports, needs Needs, adapt func(*leader.Options)) hub.Fea
 
 // topics declares the topic for backups. The pipelines claim it, once all nodes have version 6 of the SQL rules.
 func topics(hubName string) []backup.OwnedTopic {
-	return []backup.OwnedTopic{{TopicSpec: eventlog.RepairsTopic(hubName), Owner: "the repairs", Backup: backupfile.KindTopic}}
+	return []backup.OwnedTopic{{
+		TopicSpec: eventlog.RepairsTopic(hubName), Owner: "the repairs", Backup: backupfile.KindTopic,
+		Erase: func(key string, value []byte, _ backup.Erasures) ([]byte, error) {
+			return schedule.WithoutExamples(key, value)
+		},
+	}}
 }
 
 // pipelines joins the stored and the running pipelines into a [leader.Pipelines].
@@ -86,7 +92,7 @@ func options(p *hub.Parts, needs Needs) leader.Options {
 			}
 			return recompute.Compile(d, known)
 		},
-		Compute: (*recompute.Pipeline).Run,
+		Compute: joiner{settings: p.Actors.SharedSettings(), tables: p.Actors.Catalog.Tables}.compute,
 		Doubts:  follower.New(follower.Options{Log: p.Log, Hub: p.Config.Hub, Settings: p.Actors.SharedSettings(), Now: p.Past.Now, Logger: p.Logger}),
 		TypeUses: func(reads func(field string) bool) []pastsql.TypeUse {
 			if types := needs.Types(); types != nil {

@@ -2,6 +2,7 @@ package past
 
 import (
 	"context"
+	"fmt"
 	"math"
 	"slices"
 	"sync"
@@ -42,7 +43,7 @@ func CompilePipeline(d pipeline.Definition, schemas payload.Schemas) (*Pipeline,
 	d = d.EnsureDefaults()
 	queries, err := sql.Compile(d.Query, sql.Options{
 		Replay: true, SinglePartition: true, PartitionKey: d.Key, Inputs: d.Inputs.Map(), Outputs: d.Outputs.Map(),
-		Functions: d.Functions.Map(), References: d.References.Names(), Rules: d.Rules,
+		Functions: d.Functions.Map(), References: d.References.Names(), TopicReferences: d.References.OfTopics(), Rules: d.Rules,
 	})
 	if err != nil {
 		return nil, err
@@ -73,6 +74,8 @@ type Replay struct {
 	// FrozenAt returns the moment whose twin the reading of a device at an event time sees, in Unix milliseconds,
 	// or 0 if the reading sees the twin of its own time. FrozenAt may be nil.
 	FrozenAt func(device string, at windows.Tick) int64
+	// References has all reference data that the queries join, by the names of [sql.JoinedReferences].
+	References map[string]*sql.Table
 	// Followed are the topics in which the event time of a row is known to be the end of its window. In any other
 	// topic, the replay must read the rows of all later windows too.
 	Followed []string
@@ -119,6 +122,15 @@ type replay struct {
 // Replay computes rows of the pipeline. Of the options, only Reader, Tags, Functions, Pace, Warn and the limits of
 // workers, memory and disk may be set.
 func (p *Pipeline) Replay(ctx context.Context, o Options, wanted Replay) (Stats, error) {
+	// A join with a missing table matches nothing, so a repair would withdraw every row.
+	for _, name := range sql.JoinedReferences(p.Queries) {
+		if wanted.References[name] == nil {
+			return Stats{}, fmt.Errorf("the hub has no data for the reference %s; upload its file with gemello pipeline reference set", name)
+		}
+	}
+	query := *p.query
+	query.references = wanted.References
+
 	r := &replay{Replay: wanted, definition: &p.definition, seed: execution.Seed(p.definition.Name, p.Queries[0].Source)}
 	r.events = p.Plan.Needs(wanted.Ends)
 	if r.events.IsEmpty() {
@@ -131,7 +143,7 @@ func (p *Pipeline) Replay(ctx context.Context, o Options, wanted Replay) (Stats,
 	o.From, o.To = windows.MinTick.Millis(), wanted.Ends.ToMillis()
 	o.replay, o.SkipDamaged = r, true // a damaged file is among the losses
 	o.setDefaults()
-	return p.query.runStage(ctx, o, stageInput{}, nil)
+	return query.runStage(ctx, o, stageInput{}, nil)
 }
 
 // filter returns the records of a source that can have the wanted event times.

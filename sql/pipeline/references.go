@@ -98,6 +98,16 @@ func (r References) Names() (names []string) {
 	return names
 }
 
+// OfTopics returns the names of the references that follow a topic, sorted.
+func (r References) OfTopics() (names []string) {
+	for _, one := range r.List() {
+		if one.Topic != "" {
+			names = append(names, one.Name)
+		}
+	}
+	return names
+}
+
 // Find returns the reference of a name in any case.
 func (r References) Find(name string) (Reference, bool) {
 	for _, one := range r.List() {

@@ -165,7 +165,7 @@ func (t *Table) describe(group Set) string {
 // wasAcceptedAfterEdit reports whether some windows have rows of an earlier query that the owner wanted to keep.
 func (t *Table) wasAcceptedAfterEdit(group Set) bool {
 	isEdit := func(e Entry) bool {
-		return e.Cause.Code == reasons.QueryChanged || e.Cause.Code == reasons.WindowsChanged
+		return e.Cause.Code == reasons.QueryChanged || e.Cause.Code == reasons.WindowsChanged || e.Cause.Code == reasons.ReferenceChanged
 	}
 	if isEdit(group[0]) { // the warning is about the query anyway
 		return false

@@ -16,19 +16,20 @@ type Code string
 
 // The input or the meaning of rows has changed. These codes are the causes of doubts.
 const (
-	InputChanged    Code = "input-changed"
-	BeyondRepair    Code = "beyond-repair"
-	QueryChanged    Code = "query-changed"
-	WindowsChanged  Code = "windows-changed" // or the grouping, so that the rows may have other ends
-	RepairAdded     Code = "repair-added"
-	Recreated       Code = "recreated"
-	DriverChanged   Code = "driver-changed" // the subject is the device type
-	NeedsReread     Code = "needs-reread"   // the subject is the device type
-	OldCorrection   Code = "old-correction"
-	ValuesRemoved   Code = "values-removed"
-	SourceCorrected Code = "source-corrected"
-	CountedTwice    Code = "counted-twice"
-	KeptEarlier     Code = "kept-earlier" // by a release that stored no cause
+	InputChanged     Code = "input-changed"
+	BeyondRepair     Code = "beyond-repair"
+	QueryChanged     Code = "query-changed"
+	WindowsChanged   Code = "windows-changed" // or the grouping, so that the rows may have other ends
+	ReferenceChanged Code = "reference-changed"
+	RepairAdded      Code = "repair-added"
+	Recreated        Code = "recreated"
+	DriverChanged    Code = "driver-changed" // the subject is the device type
+	NeedsReread      Code = "needs-reread"   // the subject is the device type
+	OldCorrection    Code = "old-correction"
+	ValuesRemoved    Code = "values-removed"
+	SourceCorrected  Code = "source-corrected"
+	CountedTwice     Code = "counted-twice"
+	KeptEarlier      Code = "kept-earlier" // by a release that stored no cause
 )
 
 // Rows have lost input, or are gone. These codes are the causes of doubts too. All later codes are obstacles.

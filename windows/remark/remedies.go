@@ -4,6 +4,7 @@ package remark
 type Remedies struct {
 	Repair bool // the setting repair could be added
 	Grace  bool // GRACE and the action accept could be used
+	Query  bool // gemello sql can run the query
 
 	Repairing bool // the pipeline has the setting repair
 
@@ -21,6 +22,8 @@ func (r Remedies) advice(k Kind) string {
 		return w.advice + ", or add the setting repair to correct the rows afterwards"
 	case delayed && r.Grace:
 		return w.advice + ", or set on_late and on_out_of_order to accept and add GRACE to revise the rows"
+	case delayed && r.Query:
+		return "this pipeline cannot correct its rows, so run its query with gemello sql --by measured; a longer delay helps only later records"
 	case k == Gap && r.Repairing:
 		return "if late readings fill the gap, a repair counts the step after all; otherwise " + w.advice
 	case k == PastGrace && r.Grace:

@@ -65,7 +65,11 @@ func RemediesOf(d *Definition, queries []*sql.Query, enrichments []string) remar
 	err := CheckRepair(&repaired, queries, enrichments)
 	windowed := slices.ContainsFunc(queries, func(q *sql.Query) bool { return q.Window != nil })
 	final := slices.ContainsFunc(queries, func(q *sql.Query) bool { return q.HasOperator() || q.Input != nil || (q.TwoStages && len(q.Over) > 0) })
-	return remark.Remedies{Repair: err == nil && !d.Messages, Grace: windowed && !final}
+
+	// A query without state has put nothing into a wrong window, and a gateway's module has no history to query.
+	runsOverThePast := !slices.ContainsFunc(queries, func(q *sql.Query) bool { return !q.RunsOverThePast() })
+	queryHelps := err != nil && runsOverThePast && !d.Messages && slices.ContainsFunc(queries, (*sql.Query).KeepsState)
+	return remark.Remedies{Repair: err == nil && !d.Messages, Grace: windowed && !final, Query: queryHelps}
 }
 
 // handOutRemarks moves what the shared timeline has counted to each of its pipelines.

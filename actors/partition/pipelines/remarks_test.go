@@ -93,7 +93,7 @@ func TestAdviceNamesOnlySettingsThatTheQueryAccepts(t *testing.T) {
 	for query, want := range map[string]remark.Remedies{
 		sums + "TumblingWindow(hour, 1)":                        {Repair: true, Grace: true},
 		sums + "TumblingWindow(hour, 1) HOLD Duration(hour, 1)": {Repair: true},
-		sums + "SlidingWindow(hour, 1)":                         {},
+		sums + "SlidingWindow(hour, 1)":                         {Query: true},
 		overDevices:                                             {},
 	} {
 		d := actorDefinition(query, "function onMessage() {}")[1]

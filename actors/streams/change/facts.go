@@ -69,7 +69,7 @@ type pending struct {
 	condition Condition
 	actors    pipeline.Names // the IDs of the stored actors, as the apply has found them
 	start     []int64        // the ends of the device log; nil unless def reads the devices
-	earlier   *earlierRuns   // nil if the definition is unchanged
+	earlier   *earlierRuns   // nil if the change can alter no row
 
 	grown map[string]settings.Width // see studyGrowth
 }

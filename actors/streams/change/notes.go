@@ -11,8 +11,10 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/actors/streams/reach"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/reasons"
 )
@@ -23,13 +25,15 @@ import (
 //
 //   - Another meaning makes the past outdated. The hub does not repair it unasked, because the owner may want a
 //     change from now on.
+//   - A new version of a file that the topic's query joins is such a change too. The open windows have joined both
+//     versions, which is right under neither, so the hub repairs those once they have closed.
 //   - A pipeline that is created again has missed the readings in between. Those are repaired as far back as the
 //     setting repair reaches, like any late readings, and the older windows are outdated.
 
 // notesOf returns the notes for a change. stored is the replaced definition, or the zero value.
-func (ed *Editor) notesOf(c *pending, stored *pipelines.Definition, values map[string][]byte) (notes []settings.Note) {
+func (ed *Editor) notesOf(c *pending, stored *pipelines.Definition, tx *transaction) (notes []settings.Note) {
 	d := &c.def
-	stamps := settings.ParseStamps(values[settings.PipelineStamps+d.Name])
+	stamps := settings.ParseStamps(tx.values[settings.PipelineStamps+d.Name])
 	isEdit := stored.Name != ""
 	if d.Repair == 0 || c.earlier == nil || (!isEdit && stamps.Newest == 0) {
 		return nil
@@ -37,28 +41,40 @@ func (ed *Editor) notesOf(c *pending, stored *pipelines.Definition, values map[s
 
 	before := stamps.Meanings
 	if isEdit {
-		before = meaningsOf(stored, ed.catalog.Plan(stored))
+		before = ed.meaningsOf(stored, nil)
 	}
 
 	plan := ed.catalog.Plan(d)
-	meanings := meaningsOf(d, plan)
+	meanings := ed.meaningsOf(d, tx.digests)
 	for _, topic := range slices.Sorted(maps.Keys(meanings)) {
 		otherShape := before[topic].Shape != meanings[topic].Shape
+		otherData := before[topic].References != meanings[topic].References
 		note := settings.Note{Topic: topic, Ends: pastEnds(c.earlier.written[topic], plan, otherShape)}
 		switch {
 		case isEdit && stored.Repair == 0: // nothing has marked the late readings, nor noted the edits
 			note.Cause = reasons.RepairAdded
 		case otherShape:
 			note.Cause = reasons.WindowsChanged
-		case before[topic] != meanings[topic]:
+		case before[topic].Plan != meanings[topic].Plan:
 			note.Cause = reasons.QueryChanged
+		case otherData:
+			note.Cause = reasons.ReferenceChanged
+			note.Ends = ed.joinedEnds(c, topic)
 		}
 
-		if note.Cause != "" {
+		// An edit learns only later up to which window the earlier query writes, so its note counts without windows too.
+		hasNoRows := note.Cause == reasons.ReferenceChanged && note.Ends.IsEmpty()
+		if note.Cause != "" && !hasNoRows {
 			notes = append(notes, ed.beforeBackfill(c, note)...)
 		}
-		if !isEdit {
+
+		// Without repair, nothing has noted the earlier versions either. A backfill computes the open windows anew.
+		mixesVersions := meanings[topic].References != "" && (otherData || stored.Repair == 0) && !c.how.backfills()
+		switch {
+		case !isEdit:
 			notes = append(notes, ed.absenceNotes(c, &stamps, topic)...)
+		case mixesVersions:
+			notes = append(notes, ed.mixedNote(c, topic))
 		}
 	}
 	return notes
@@ -76,6 +92,39 @@ func pastEnds(written windows.Span, plan []*sql.Query, otherShape bool) windows.
 		ends.Until = repairs.Affected(windows.Instant(written.Last())).Last()
 	}
 	return ends
+}
+
+// joinedEnds returns the ends of the windows whose rows were written with the earlier reference data. The span is
+// empty if the topic has no rows.
+func (ed *Editor) joinedEnds(c *pending, topic string) windows.Span {
+	written, hasRows := c.earlier.written[topic]
+	switch {
+	case !hasRows:
+		return windows.Span{}
+
+	case written.IsEmpty():
+		// Only repairs have written rows, and those can be of any time.
+		return windows.UpTo(windows.TickOf(ed.Group.Clocks().Stamp))
+	}
+	return windows.UpTo(written.Last())
+}
+
+// mixedNote asks for a repair of the windows after those of joinedEnds that may have joined the earlier reference data.
+func (ed *Editor) mixedNote(c *pending, topic string) settings.Note {
+	now := windows.TickOf(ed.Group.Clocks().Stamp)
+
+	// The partitions switch to the new version a moment after the transaction, and a clock may be ahead.
+	last := *laterOf(&now, c.earlier.read) + windows.Ticks(streams.SwitchTimeout)
+	if repairs, err := sql.RepairPlanOf(ed.catalog.Plan(&c.def)); err == nil {
+		last = repairs.Affected(windows.Between(now, last)).Last()
+	}
+
+	// A topic may have no rows because the earlier data matched nothing. Then no row needs the owner's consent.
+	ends := windows.Span{After: now - c.def.Repair, Until: last}
+	if joined := ed.joinedEnds(c, topic); !joined.IsEmpty() {
+		ends.After = joined.Last()
+	}
+	return settings.Note{Topic: topic, Cause: reasons.ReferenceChanged, Ends: ends, Pending: true}
 }
 
 // beforeBackfill divides the note of an edit at the start of a backfill, which writes the later rows again. A repair
@@ -116,8 +165,11 @@ func (ed *Editor) absenceNotes(c *pending, stamps *settings.Stamps, topic string
 	}
 }
 
-// meaningsOf returns how a definition computes the rows of each topic to which it writes windows.
-func meaningsOf(d *pipelines.Definition, queries []*sql.Query) map[string]settings.Meaning {
+// meaningsOf returns how a definition computes the rows of each topic to which it writes windows. digests are those
+// of the reference data that is about to be stored, by key.
+func (ed *Editor) meaningsOf(d *pipelines.Definition, digests map[string]string) map[string]settings.Meaning {
+	queries := ed.catalog.Plan(d)
+
 	// With repairs, the rows are those of punctual delivery, so the settings for late readings change no row.
 	punctual := *d
 	punctual.Late, punctual.OutOfOrder, punctual.Repair = 0, 0, 0
@@ -133,13 +185,46 @@ func meaningsOf(d *pipelines.Definition, queries []*sql.Query) map[string]settin
 
 		m := all[q.Into]
 		hash := punctual.Hash(m.Plan + q.Hash() + q.UnionHash() + q.Meaning() + strings.Join(q.NewerRules, "\n"))
-		all[q.Into] = settings.Meaning{Plan: hex.EncodeToString(hash[:16]), Shape: 31*m.Shape + labeler.Common().Shape}
+		m.Plan = hex.EncodeToString(hash[:16])
+		m.Shape = 31*m.Shape + labeler.Common().Shape
+
+		for _, name := range sql.JoinedReferences(q.Parts()) {
+			m.References = pipeline.DigestOf(m.References + ed.digestOf(pipeline.ReferenceKey(d.Name, name), digests))
+		}
+		all[q.Into] = m
 	}
 	return all
 }
 
+// digestOf returns the digest of a reference's data: the one in digests, or else the stored one, or "".
+func (ed *Editor) digestOf(key string, digests map[string]string) string {
+	if digest, isNew := digests[key]; isNew {
+		return digest
+	}
+	if v := ed.Tables.Newest(key); v != nil {
+		return v.Digest
+	}
+	return ""
+}
+
+// noteEntries returns the setting that adds notes to the stamps of a pipeline whose runs stay as they are.
+func (ed *Editor) noteEntries(name string, values map[string][]byte, notes []settings.Note) ([]settings.Entry, error) {
+	if len(notes) == 0 {
+		return nil, nil
+	}
+
+	stamps := settings.ParseStamps(values[settings.PipelineStamps+name])
+	stamps.Advance(ed.Group.Clocks().Stamp)
+	for _, n := range notes {
+		stamps.AddNote(n)
+	}
+
+	e, err := stamps.Entry(name)
+	return []settings.Entry{e}, err
+}
+
 // outdatedAdvice names the two commands, if an edit has made written rows outdated.
-func outdatedAdvice(pipeline string, notes []settings.Note) []string {
+func outdatedAdvice(name string, notes []settings.Note) []string {
 	var topics []string
 	for _, n := range notes {
 		if n.Cause != reasons.Recreated && !n.Pending && !n.Ends.IsEmpty() {
@@ -151,7 +236,7 @@ func outdatedAdvice(pipeline string, notes []settings.Note) []string {
 	}
 
 	return []string{fmt.Sprintf("the past rows of %s are outdated now; run 'gemello pipeline repair %s' to compute them again, "+
-		"or 'gemello pipeline repair %[2]s --accept' to keep them", strings.Join(topics, ", "), pipeline)}
+		"or 'gemello pipeline repair %[2]s --accept' to keep them", strings.Join(topics, ", "), name)}
 }
 
 // noteRestores notes the windows for which a pipeline that starts in the past lacks input, because a restore has lost it.

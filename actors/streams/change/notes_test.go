@@ -53,7 +53,7 @@ func TestOnlyAnEditThatChangesTheMeaningOfRowsGetsANote(t *testing.T) {
 			t.Fatalf("%s: %v", name, err)
 		}
 
-		notes := ed.notesOf(change, &before, nil)
+		notes := ed.notesOf(change, &before, &transaction{})
 		var got []string
 		for _, n := range notes {
 			got = append(got, fmt.Sprintf("%s %s by %s", n.Topic, n.Cause, n.Ends.Last().Time().UTC().Format("15:04")))

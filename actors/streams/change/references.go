@@ -88,15 +88,14 @@ func (ed *Editor) SetReference(ctx context.Context, a device.Audit, name, refere
 		return false, fmt.Errorf("%w: the reference data '%s' follows the topic %s and cannot be replaced directly; write to that topic, or apply the pipeline with a file instead", device.ErrArgument, s.Name, s.Topic)
 	}
 
+	// The checkpoints are read first, because the transaction must not wait for the log.
+	c := &pending{def: ed.catalog.Stored(name)}
+	ed.studyStamps(ctx, c)
+
 	resource.RequestOf(ctx).Effect(resource.Pipeline.Named(name)).SurvivesRestart = true
 	uploads := []references.Upload{{Key: pipeline.ReferenceKey(name, s.Name), File: file, Rows: rows}}
 	err = ed.Tables.PutWith(ctx, &a, uploads, func(values map[string][]byte, digests map[string]string) ([]settings.Entry, error) {
-		d, err := ed.catalog.DefinitionOf(name)
-		if err != nil {
-			return nil, err
-		}
-		_, origin, err := ed.admit(ctx, values, d, digests)
-		return origin, err
+		return ed.referenceEntries(ctx, name, c, &transaction{values: values, digests: digests})
 	})
 	if err != nil || resource.RequestOf(ctx).DryRun {
 		return false, err
@@ -113,4 +112,25 @@ func (ed *Editor) SetReference(ctx context.Context, a device.Audit, name, refere
 		}
 	}
 	return true, nil
+}
+
+// referenceEntries returns the settings that go with new reference data for an unchanged pipeline: its origin and its notes.
+func (ed *Editor) referenceEntries(ctx context.Context, name string, c *pending, tx *transaction) ([]settings.Entry, error) {
+	d, err := ed.catalog.DefinitionOf(name)
+	if err != nil {
+		return nil, err
+	}
+	if ed.catalog.Stored(name) != c.def { // the notes would be about other queries
+		return nil, errStateReplaced
+	}
+
+	effect, origin, err := ed.admit(ctx, tx.values, d, tx.digests)
+	if err != nil {
+		return nil, err
+	}
+
+	notes := ed.notesOf(c, &c.def, tx)
+	effect.Warnings = append(effect.Warnings, outdatedAdvice(name, notes)...)
+	stamps, err := ed.noteEntries(name, tx.values, notes)
+	return append(stamps, origin...), err
 }

@@ -118,7 +118,8 @@ func closedWindows(q *sql.Query, rowsAfter *windows.Tick, watermark windows.Tick
 // studyStamps makes step 1 for a pipeline that is about to be stored.
 func (ed *Editor) studyStamps(ctx context.Context, c *pending) {
 	stored := ed.catalog.Stored(c.def.Name)
-	if stored == c.def && !c.how.Restart {
+	needsNotes := c.def.Repair > 0 && c.def.References != "" // if the change brings new reference data
+	if stored == c.def && !c.how.Restart && !needsNotes {
 		return
 	}
 
@@ -176,7 +177,7 @@ func (ed *Editor) stampEntries(c *pending, values map[string][]byte, next *setti
 	unchanged := stored == c.def && next == nil
 	neverLabeled := !reach.HasLabels(plan) && stamps.Newest == 0
 	if unchanged || neverLabeled {
-		return nil, nil
+		return ed.noteEntries(name, values, notes) // only new reference data has notes here
 	}
 
 	before := ed.Settings.Course(name)
@@ -328,7 +329,7 @@ func (ed *Editor) deletedStamps(name string, earlier earlierRuns, values map[str
 	stamps.Written = earlier.written
 	stamps.Read = earlier.read
 	if stored := ed.catalog.Stored(name); stored.Repair > 0 {
-		stamps.Meanings = meaningsOf(&stored, ed.catalog.Plan(&stored))
+		stamps.Meanings = ed.meaningsOf(&stored, nil)
 	}
 	stamps.Advance(ed.Group.Clocks().Stamp)
 	e, err := stamps.Entry(name)

@@ -169,7 +169,7 @@ func (ed *Editor) addChange(ctx context.Context, tx *transaction, c *pending, d 
 		return err
 	}
 	verdict.Course = ed.acrossGrowth(c, stored, verdict)
-	notes := ed.notesOf(c, &stored, tx.values)
+	notes := ed.notesOf(c, &stored, tx)
 	if err := ed.addRuns(tx, c, verdict.Course, notes); err != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/device/resource"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
 )
@@ -35,6 +36,11 @@ func (ed *Editor) checkUpgrade(d *pipelines.Definition) error {
 	needsMQTT := d.Format.Opaque() || d.Format == pipeline.Influx
 	if needsMQTT && !ed.Settings.Has(settings.MQTTReady) {
 		return catalog.UpgradeError(d.Name, "the format "+d.Format.String())
+	}
+
+	// A node of an earlier release would neither repair such a pipeline, nor note a new version of its data.
+	if d.Repair > 0 && !ed.Settings.Has(settings.CorrectionsReady) && len(sql.JoinedReferences(ed.catalog.Plan(d))) > 0 {
+		return catalog.UpgradeError(d.Name, "the setting repair together with reference data")
 	}
 
 	graphsReady := ed.Settings.Has(settings.GraphsReady)

@@ -79,6 +79,12 @@ func (t *Table) Take(n settings.Note, s Sight, switched, now windows.Tick) (pend
 			t.Begin = 0
 		}
 
+	case reasons.ReferenceChanged:
+		// A reader of topics has no known beginning before its first row, but its open windows need their repair.
+		if n.Pending && t.Begin == windows.Never {
+			t.Begin = max(ends.After, 0)
+		}
+
 	case reasons.QueryChanged, reasons.WindowsChanged, reasons.RepairAdded:
 		t.Types = nil // the query may read other fields
 		if !n.Pending {

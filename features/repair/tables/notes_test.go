@@ -19,6 +19,8 @@ func note(cause reasons.Code, ends windows.Span) settings.Note {
 func TestANoteConcernsTheWindowsThatTheTableCanHave(t *testing.T) {
 	edit, absence := note(reasons.QueryChanged, windows.UpTo(9*hour)), note(reasons.Recreated, span(1, 9))
 	absence.Pending = true
+	mixed := note(reasons.ReferenceChanged, span(8, 9))
+	mixed.Pending = true
 
 	for name, c := range map[string]struct {
 		note               settings.Note
@@ -30,6 +32,7 @@ func TestANoteConcernsTheWindowsThatTheTableCanHave(t *testing.T) {
 		"an edit of an empty table":  {note: edit, firstRow: windows.Never, switched: windows.Unset},
 		"only repairs wrote rows":    {note: note(reasons.QueryChanged, windows.Span{}), firstRow: 3 * hour, switched: windows.Unset, want: []string{"3-10 outdated query-changed"}},
 		"a restore without any rows": {note: note(reasons.Restored, windows.UpTo(11*hour)), firstRow: windows.Never, want: []string{"1-11 incomplete restored"}},
+		"new data before any row":    {note: mixed, firstRow: windows.Never, pending: []string{"8-9"}},
 		"a pending note":             {note: absence, firstRow: 3 * hour, pending: []string{"3-9"}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/logrecord"
 	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/windows"
@@ -50,6 +51,8 @@ type Options struct {
 	Twins history.Twins
 	// FrozenAt is [past.Replay.FrozenAt].
 	FrozenAt func(device string, at windows.Tick) int64
+	// References has the table for each name of [Pipeline.References].
+	References map[string]*sql.Table
 	// Followed and Index save reading, and may be nil: see [past.Replay]. The pieces of one request share an index.
 	Followed []string
 	Index    *past.TimeIndex

@@ -45,3 +45,9 @@ func Compile(d pipeline.Definition, o CompileOptions) (*Pipeline, error) {
 	}
 	return &Pipeline{Plan: compiled.Plan, definition: d, past: compiled}, nil
 }
+
+// Name returns the name of the pipeline.
+func (p *Pipeline) Name() string { return p.definition.Name }
+
+// References returns the names of the reference data that the pipeline joins, in lower case.
+func (p *Pipeline) References() []string { return sql.JoinedReferences(p.past.Queries) }

@@ -26,13 +26,6 @@ func TestRefusalsGiveTheirReason(t *testing.T) {
 			t.Errorf("%s: got %v, want %s", query, err, want)
 		}
 	}
-	queries, err := sql.Compile("SELECT COUNT(*) FROM devices d JOIN sites s ON d.deviceId = s.id GROUP BY "+byHour, sql.Options{References: []string{"sites"}})
-	if err == nil {
-		_, err = sql.RepairPlanOf(queries)
-	}
-	if err == nil || !strings.Contains(err.Error(), "joins the reference data sites") {
-		t.Errorf("reference data: %v", err)
-	}
 }
 
 func TestCoresAndRepairsAgreeOnWhetherDevicesStayApart(t *testing.T) {

@@ -157,7 +157,8 @@ func (r *repair) compute() error {
 	}
 
 	stats, err := r.past.Replay(r.ctx, r.o.Past, past.Replay{
-		Ends: r.ends, Devices: r.piece.Devices, Twins: r.o.Twins, FrozenAt: r.o.FrozenAt, Followed: r.o.Followed, Index: r.o.Index,
+		Ends: r.ends, Devices: r.piece.Devices, Twins: r.o.Twins, Followed: r.o.Followed, Index: r.o.Index,
+		FrozenAt: r.o.FrozenAt, References: r.o.References,
 		Row: r.addComputed, Doubt: r.noteDoubt, Loss: r.noteLoss, Remarks: &r.outcome.Remarks,
 	})
 	r.outcome.Records = stats.Records
