@@ -19,6 +19,10 @@ type applyPipeline struct {
 	Field  string        `oneof:"energy kwh"`
 	Factor int
 	Repair string `oneof:"off 2d long"` // long is as much as the history allows
+
+	// These count only when the table is created.
+	Dated  bool // sites reads $tags instead of $twin
+	Priced bool // hourly joins a tariff
 }
 
 func (applyPipeline) pick(d *dice) []action {
@@ -62,7 +66,7 @@ func (a applyPipeline) do(l *life) {
 	table, hadTable := l.model.Tables[a.Name]
 	p := table.Last
 	if !hadTable {
-		p = l.firstDefinition(a.Name)
+		p = l.firstDefinition(a)
 	}
 
 	p.Window = cmp.Or(a.Window, p.Window)
@@ -99,10 +103,13 @@ func (a applyPipeline) do(l *life) {
 // longestRepair leaves room in the history for the longest window, or for a day with its HOLD.
 func (l *life) longestRepair() time.Duration { return l.Keep - 2*longestWindow }
 
-func (l *life) firstDefinition(name string) model.Pipeline {
-	p := model.Pipeline{Name: name, Window: day, Factor: 1, Repair: l.longestRepair()}
-	if name == model.Hourly {
+func (l *life) firstDefinition(a applyPipeline) model.Pipeline {
+	p := model.Pipeline{Name: a.Name, Window: day, Factor: 1, Repair: l.longestRepair(), Dated: a.Dated && a.Name == model.Sites}
+	if a.Name == model.Hourly {
 		p.Window = time.Hour
+	}
+	if a.Name == model.Hourly && a.Priced {
+		p.Tariff = model.Tariff{Change: l.born.Add(4 * day).Truncate(time.Hour).UTC(), Before: 2, After: 3}
 	}
 	if p.ReadsField() {
 		p.Field = cmp.Or(l.model.Type, &model.Type{Field: "energy"}).Field
@@ -117,6 +124,9 @@ func (l *life) applyPipeline(p model.Pipeline) {
 	}
 	if p.Name == model.Sites {
 		c = c.with("--shuffle_partitions", "2")
+	}
+	if p.Tariff != (model.Tariff{}) {
+		c = c.with("--references", "tariffs="+l.writeTariff(p.Tariff))
 	}
 	if p.Repair > 0 {
 		c = c.with("--repair", fmt.Sprint(int(p.Repair/day), "d"))
@@ -186,6 +196,15 @@ func queryOf(p model.Pipeline) string {
 			FROM devices TIMESTAMP BY $time DEDUPLICATE BY deviceId, id WITHIN {within}
 			GROUP BY deviceId, {window} HOLD {hold} HAVING COUNT(*) > 0`,
 	}[p.Name]
+
+	if p.Dated {
+		query = strings.ReplaceAll(query, "$twin.tags", "$tags")
+	}
+	if p.Tariff != (model.Tariff{}) {
+		query = `SELECT d.deviceId, {bounds}, COUNT(*) AS n, SUM(d.{field} * t.price{factor}) AS v INTO hourly
+			FROM devices d TIMESTAMP BY $time JOIN tariffs t ON d.deviceId = t.meter
+			AND d.$time > CAST(t.validFrom AS datetime) AND d.$time <= CAST(t.validTo AS datetime) GROUP BY d.deviceId, {window}`
+	}
 
 	factor := ""
 	if p.Factor != 1 {

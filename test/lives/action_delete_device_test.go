@@ -26,7 +26,7 @@ func (a deleteDevice) do(l *life) {
 	l.endTrouble()
 	l.confirmReadings()
 	l.run(gemello("device", "delete", a.Device))
-	delete(l.model.Devices, a.Device)
+	l.model.DeleteDevice(a.Device)
 
 	elapse(time.Second) // until all nodes know that a sensor is gone
 }

@@ -26,7 +26,7 @@ func (a renameField) do(l *life) {
 	}
 
 	// No reread gives these readings the new name, so the manual advises another query for them.
-	keepsOldName := func(r model.Reading) bool { return !r.Raw || l.model.IsOrphan(r) }
+	keepsOldName := func(r model.Reading) bool { return !r.Raw }
 	if l.isFaultless() && slices.ContainsFunc(l.model.Readings, keepsOldName) {
 		return
 	}

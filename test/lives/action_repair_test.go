@@ -3,7 +3,6 @@
 package lives
 
 import (
-	"slices"
 	"time"
 
 	"github.com/gemello/gemello/test/lives/model"
@@ -38,11 +37,11 @@ func (a repair) do(l *life) {
 	}
 	c := gemello("pipeline", "repair", a.Name, "--from", timeFlag(windows.From))
 
-	// An open window would get the twins of whenever it closes, and a deleted device has no present twin.
+	// The model has no rule for the windows that are still open.
 	hasPresentTwins := a.Twins != "" && a.Name == model.Sites
 	if hasPresentTwins {
 		windows.To = time.Now().Add(-time.Minute).Truncate(p.Window)
-		if !windows.To.After(windows.From) || slices.ContainsFunc(l.model.Readings, l.model.IsOrphan) {
+		if !windows.To.After(windows.From) {
 			return
 		}
 		c = c.with("--to", timeFlag(windows.To), "--present-twins")

@@ -3,10 +3,7 @@
 package lives
 
 import (
-	"slices"
 	"time"
-
-	"github.com/gemello/gemello/test/lives/model"
 )
 
 // rest gives the hub two minutes without input, and then checks the rules. Every life ends with a rest.
@@ -31,16 +28,12 @@ func (rest) do(l *life) {
 	}
 }
 
-// hasRested reports whether the input has rested within a span.
-func (l *life) hasRested(s model.Span) bool { return slices.ContainsFunc(l.rests, s.Has) }
-
 // restAndCheck returns the rows about which the hub warns.
 func (l *life) restAndCheck() []doubt {
 	l.endTrouble()
 	l.note("the input rests")
 	restedFrom := time.Now()
 	elapse(restTime)
-	l.rests = append(l.rests, restedFrom)
 	l.verdict.Counts.Rests++
 
 	doubts := l.checkReadings()

@@ -51,6 +51,7 @@ func (d *dice) opening() (actions []action) {
 	repairForAll := d.repairSetting()
 	for _, name := range d.pipelines {
 		p := applyPipeline{Name: name, Window: d.window(name), Repair: repairForAll}
+		p.Dated, p.Priced = name == model.Sites && d.chance(2), name == model.Hourly && d.chance(3)
 		if d.chance(6) {
 			p.Repair = d.repairSetting()
 		}

@@ -39,7 +39,6 @@ type life struct {
 	exact   exactBackups
 	webhook *webhook
 
-	rests    []time.Time // when each rest began
 	lastKill time.Time
 
 	// settledUntil is the time before which every reading has reached the history.

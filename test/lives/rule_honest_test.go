@@ -136,7 +136,7 @@ func (l *life) checkDoubt(f finding, codes []string, state string) {
 	switch {
 	case state != "" && warns != (state != "final") && !mayHaveNeighbors:
 		f.Text = fmt.Sprintf("%s has the state %s for %s, and its query warns with %v", f.Table, state, f.row.Key, codes)
-	case warns && !f.row.MayBeDoubted() && !(wrongRow{Past: *f.row}).beganEarlier():
+	case warns && !f.row.MayBeDoubted() && !f.row.BeganEarlier():
 		f.Text = fmt.Sprintf("nothing has happened to %s of %s, but its query warns with %v", f.row.Key, f.Table, codes)
 	default:
 		return

@@ -72,7 +72,7 @@ func (l *life) mayHaveExpired(r model.Reading) bool { return time.Now().After(l.
 func (l *life) noteMissing(copies map[string]int, mayBeMissing func(model.Reading) bool, mark func(*model.Reading)) {
 	missing := l.expectedCopies()
 	for i, r := range l.model.Readings {
-		if r.Exists() && !r.Unsure && missing[r.ID] > copies[r.ID] && mayBeMissing(r) {
+		if r.IsVisible() && !r.Unsure && missing[r.ID] > copies[r.ID] && mayBeMissing(r) {
 			mark(&l.model.Readings[i])
 			missing[r.ID]--
 		}
@@ -82,7 +82,7 @@ func (l *life) noteMissing(copies map[string]int, mayBeMissing func(model.Readin
 func (l *life) expectedCopies() map[string]int {
 	copies := map[string]int{}
 	for _, r := range l.model.Readings {
-		if r.Exists() && !r.Unsure {
+		if r.IsVisible() && !r.Unsure {
 			copies[r.ID]++
 		}
 	}
@@ -111,7 +111,7 @@ func (l *life) checkReadings() (doubts []doubt) {
 		if r.Expired {
 			l.verdict.Counts.Expired++
 		}
-		if r.Exists() && l.model.Type != nil {
+		if r.IsVisible() && l.model.Type != nil {
 			doubts = append(doubts, l.checkValue(r, answer)...)
 		}
 	}
@@ -120,10 +120,11 @@ func (l *life) checkReadings() (doubts []doubt) {
 
 // checkValue checks that a reading has the value that the present type gives it, or that its query warns.
 func (l *life) checkValue(r model.Reading, answer readingsAnswer) []doubt {
-	due := l.model.Due(r)
+	due := r.Edit(l.model.Due(r))
+
+	// A message that was repeated after a correction has two right values.
 	i := slices.IndexFunc(answer.Rows, func(row storedReading) bool {
-		isRight := row.DeviceID == r.Device && row.Measured.Equal(due.Time) && numberOf(row.Energy) == due.Get(l.model.Type.Field)
-		return row.ID == r.ID && !isRight
+		return row.ID == r.ID && !slices.ContainsFunc(l.model.Readings, func(other model.Reading) bool { return l.isRowOf(row, other) })
 	})
 	if i < 0 {
 		return nil
@@ -144,6 +145,15 @@ func (l *life) checkValue(r model.Reading, answer readingsAnswer) []doubt {
 		return nil
 	}
 	return []doubt{{f, codes}}
+}
+
+func (l *life) isRowOf(row storedReading, r model.Reading) bool {
+	if row.ID != r.ID || row.DeviceID != r.Device || !r.IsVisible() {
+		return false
+	}
+
+	due := r.Edit(l.model.Due(r))
+	return row.Measured.Equal(due.Time) && numberOf(row.Energy) == due.Get(l.model.Type.Field)
 }
 
 func numberOf(n *int) model.Number {

@@ -10,7 +10,7 @@ type Kind int
 
 // The kinds of events.
 const (
-	InputChanged Kind = iota // a reading came late, or was imported, undone or read again
+	InputChanged Kind = iota // a reading came late, or was imported, corrected, undone or read again; or a site was backdated
 	LateArrived              // a late reading arrived, which a pipeline without repair counts now
 	TypeEdited               // the type was created, changed or deleted
 	Reread                   // the owner has run a reread
@@ -33,12 +33,12 @@ type Event struct {
 	Table  string // empty: all tables
 	Device string // empty: all devices
 
-	Batch  bool                        // of InputChanged: the owner has changed the reading, and not its device
-	Gap    Span                        // of Recreated, InputLost, Restored and Resumed
-	Before Pipeline                    // of Edited
-	Sites  map[string]string           // of Repaired with the present twins, by device
-	Rows   map[string]map[Key]Totals   // of Erased and Accepted: the right tables at that moment
-	Kept   map[string]map[Key][]Totals // of Accepted: the rows that differed from those, or were missing
+	Batch        bool                        // of InputChanged: the owner has changed the reading, and not its device
+	Gap          Span                        // of Recreated, InputLost, Restored and Resumed
+	Before       Pipeline                    // of Edited
+	PresentTwins bool                        // of Repaired
+	Rows         map[string]map[Key]Totals   // of Erased and Accepted: the right tables at that moment
+	Kept         map[string]map[Key][]Totals // of Accepted: the rows that differed from those, or were missing
 
 	number int // the index in Hub.Events
 }

@@ -15,7 +15,8 @@ type Hub struct {
 	Keep      time.Duration // of the history
 
 	Devices   map[string]Device
-	Type      *Type // nil while the type is deleted; replaced, and never changed
+	Deleted   map[string][]Device // the earlier devices with each ID, oldest first
+	Type      *Type               // nil while the type is deleted; replaced, and never changed
 	Pipelines map[string]Pipeline
 	Tables    map[string]Table // by pipeline; a table outlives its pipeline
 	Rule      *Rule            // nil if there is none; replaced, and never changed
@@ -30,7 +31,7 @@ type Hub struct {
 func New(retention, keep time.Duration) *Hub {
 	return &Hub{
 		Retention: retention, Keep: keep,
-		Devices: map[string]Device{}, Pipelines: map[string]Pipeline{}, Tables: map[string]Table{},
+		Devices: map[string]Device{}, Deleted: map[string][]Device{}, Pipelines: map[string]Pipeline{}, Tables: map[string]Table{},
 	}
 }
 
@@ -38,46 +39,12 @@ func New(retention, keep time.Duration) *Hub {
 func (h *Hub) Clone() *Hub {
 	c := *h
 	c.Devices = maps.Clone(h.Devices)
+	c.Deleted = maps.Clone(h.Deleted)
 	c.Pipelines = maps.Clone(h.Pipelines)
 	c.Tables = maps.Clone(h.Tables)
 	c.Readings = slices.Clone(h.Readings)
 	c.Events = slices.Clone(h.Events)
 	return &c
-}
-
-// Device is a device that exists.
-type Device struct {
-	Created time.Time
-	Moves   []Move // the first one is the creation
-}
-
-// Move is a change of the tag site.
-type Move struct {
-	At   time.Time
-	Site string
-}
-
-// CreateDevice adds a device. An earlier device with the same ID is another device.
-func (h *Hub) CreateDevice(id, site string, now time.Time) {
-	h.Devices[id] = Device{Created: now, Moves: []Move{{now, site}}}
-}
-
-// MoveDevice changes a device's site from now on.
-func (h *Hub) MoveDevice(id, site string, now time.Time) {
-	d := h.Devices[id]
-	d.Moves = append(slices.Clip(d.Moves), Move{now, site})
-	h.Devices[id] = d
-}
-
-// SiteAt returns where the device was at a time.
-func (d Device) SiteAt(t time.Time) string {
-	site := d.Moves[0].Site
-	for _, m := range d.Moves {
-		if !m.At.After(t) {
-			site = m.Site
-		}
-	}
-	return site
 }
 
 // Rule is the alarm rule about temperatures.

@@ -203,6 +203,12 @@ func (p Past) readsKeptRow(accept Event) bool {
 	return false
 }
 
+// BeganEarlier reports whether the window is older than a pipeline of its chain.
+func (p Past) BeganEarlier() bool {
+	from := p.Pipeline.Input(p.Window).From
+	return from.Before(p.Tables[p.Pipeline.Name].Created) || from.Before(p.Tables[p.First().Pipeline.Name].Created)
+}
+
 // MayBeDoubted reports whether anything has happened that can have changed the row, or lost some of its input.
 func (p Past) MayBeDoubted() bool {
 	if len(p.Events(TypeEdited, Edited, Recreated, Erased, InputLost, Restored, Resumed)) > 0 || p.HadExpiredAt(p.newestEvent()) {
@@ -255,7 +261,7 @@ func (p Past) MayBeStale(got []Totals) bool {
 	if len(p.Events(InputChanged, LateArrived, Recreated, Erased, InputLost, Restored, Resumed)) > 0 {
 		return true
 	}
-	if slices.ContainsFunc(p.Events(Repaired), func(e Event) bool { return e.Sites != nil }) {
+	if slices.ContainsFunc(p.Events(Repaired), func(e Event) bool { return e.PresentTwins }) {
 		return true
 	}
 
@@ -283,7 +289,7 @@ func (p Past) HadExpiredAt(t time.Time) bool {
 
 // HasInput reports whether all of the row's input still exists.
 func (p Past) HasInput(now time.Time) bool {
-	isGone := func(r Reading) bool { return !r.Exists() }
+	isGone := func(r Reading) bool { return !r.Erased && !r.Exists() } // --force does without erased readings
 
 	// The hub accepts readings that are dated five minutes ahead, so the gap may have had some for the next window.
 	overlapsGap := func(e Event) bool {

@@ -25,6 +25,26 @@ type Pipeline struct {
 	Field  string // that has the energy
 	Factor int
 	Repair time.Duration // zero: none
+
+	Dated  bool   // Sites reads $tags instead of $twin
+	Tariff Tariff // that Hourly joins; zero if it joins none
+}
+
+// Tariff has one price up to a time, and another price afterwards.
+type Tariff struct {
+	Change        time.Time
+	Before, After int
+}
+
+// PriceAt returns the price at a time, or 1 without a tariff.
+func (t Tariff) PriceAt(at time.Time) int {
+	switch {
+	case t == Tariff{}:
+		return 1
+	case at.After(t.Change):
+		return t.After
+	}
+	return t.Before
 }
 
 // Writer returns the pipeline whose rows p reads, or empty text if p reads the devices.
@@ -96,14 +116,7 @@ func (h *Hub) Delete(name string, now time.Time) {
 // Repair notes that the owner has asked to repair the windows that begin in a range. With presentTwins,
 // the present sites hold for the readings of that range from now on.
 func (h *Hub) Repair(name string, windows Span, presentTwins bool, now time.Time) {
-	e := Event{Kind: Repaired, At: now, Span: windows, Table: name}
-	if presentTwins {
-		e.Sites = map[string]string{}
-		for id, d := range h.Devices {
-			e.Sites[id] = d.SiteAt(now)
-		}
-	}
-	h.add(e)
+	h.add(Event{Kind: Repaired, At: now, Span: windows, Table: name, PresentTwins: presentTwins})
 }
 
 // Remedy notes that the owner has asked to repair the doubtful windows of a pipeline.

@@ -87,6 +87,9 @@ type Reading struct {
 	Limit         int    // of the alarm rule
 	Stored        Value  // what the hub has for the reading until a reread
 
+	Typed       bool         // a driver has read the message
+	Corrections []Correction // oldest first
+
 	Erased  bool
 	Lost    bool // in a restore, or in an outage that outlasts the log
 	Expired bool // the hub has said so
@@ -119,11 +122,14 @@ func (r Reading) twinTime() time.Time {
 // Exists reports whether the hub should still have the reading.
 func (r Reading) Exists() bool { return !r.Erased && !r.Lost && !r.Expired }
 
+// IsVisible reports whether queries should show the reading.
+func (r Reading) IsVisible() bool { return r.Exists() && !r.IsVoided() }
+
 // Deliver adds a reading of a device that exists.
 func (h *Hub) Deliver(r Reading) {
 	device := h.Devices[r.Device]
 	r.DeviceCreated = device.Created
-	r.Site = device.SiteAt(r.twinTime())
+	r.Site = moveAt(device.Versions, r.twinTime()).Site
 	if h.Rule != nil {
 		r.Limit = h.Rule.Limit
 	}
@@ -132,7 +138,7 @@ func (h *Hub) Deliver(r Reading) {
 	case !r.Raw:
 		r.Stored = Value{r.Measured, h.Type.Field, Of(r.Energy)}
 	case h.Type != nil:
-		r.Stored = h.Type.read(r.Message)
+		r.Stored, r.Typed = h.Type.read(r.Message), true
 	case r.Import != "":
 		r.Stored = Value{Time: r.Measured}
 	default: // only a driver knows where a message has its time
@@ -157,9 +163,10 @@ func (t *Type) read(m Message) Value {
 	return v
 }
 
-// Due returns what the present type makes of a reading. Deleting the type changes no reading.
+// Due returns what the present type makes of a reading. Deleting the type changes no reading, and a deleted
+// device gets no type that it has not had.
 func (h *Hub) Due(r Reading) Value {
-	if h.Type == nil || !r.Raw {
+	if h.Type == nil || !r.Raw || (!r.Typed && h.IsOrphan(r)) {
 		return r.Stored
 	}
 	return h.Type.read(r.Message)
@@ -183,12 +190,12 @@ func (h *Hub) SetType(t *Type, now time.Time) {
 // Reread gives the readings that a reread reaches their due values.
 func (h *Hub) Reread(now time.Time) {
 	for i, r := range h.Readings {
-		isReached := r.Exists() && !h.IsOrphan(r) && now.Before(h.ExpiresAt(r))
+		isReached := r.Exists() && now.Before(h.ExpiresAt(r))
 		if !isReached || !h.AwaitsReread(r) {
 			continue
 		}
 
-		h.Readings[i].Stored = h.Due(r)
+		h.Readings[i].Stored, h.Readings[i].Typed = h.Due(r), true
 		for _, t := range []time.Time{r.Stored.Time, h.Due(r).Time} {
 			h.add(Event{Kind: InputChanged, At: now, Span: Instant(t), Device: r.Device, Batch: true})
 		}
@@ -216,9 +223,11 @@ func (h *Hub) Erase(device string, now time.Time) {
 
 	for i, r := range h.Readings {
 		if r.Device == device {
+			h.Readings[i].Site = h.siteOf(h.Tables[Sites].Last, r)
 			h.Readings[i].Erased = true
 		}
 	}
+	h.forgetSites(device, now)
 }
 
 // Confirm settles the unacknowledged deliveries, given how many copies of each message the hub has.
@@ -228,7 +237,7 @@ func (h *Hub) Confirm(copies map[string]int) {
 		surplus[id] = n
 	}
 	for _, r := range h.Readings {
-		if r.Exists() && !r.Unsure {
+		if r.IsVisible() && !r.Unsure {
 			surplus[r.ID]--
 		}
 	}

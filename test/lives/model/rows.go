@@ -51,11 +51,11 @@ func (h *Hub) Rows(name string) map[Key]Totals {
 		}
 	default:
 		for _, r := range h.inOrder() {
-			group, v := r.Device, h.Due(r)
+			group, v := r.Device, r.Edit(h.Due(r))
 			if name == Sites {
-				group = h.siteOf(r)
+				group = h.siteOf(p, r)
 			}
-			count(group, v.Time, Totals{1, v.Get(p.Field)})
+			count(group, v.Time, Totals{1, v.Get(p.Field).Times(p.Tariff.PriceAt(v.Time))})
 		}
 	}
 	return rows
@@ -64,20 +64,9 @@ func (h *Hub) Rows(name string) map[Key]Totals {
 // inOrder returns the readings that count, in the order of their event times. A late reading that is
 // lost does not count, because no hub can know for which window it was.
 func (h *Hub) inOrder() []Reading {
-	readings := slices.DeleteFunc(slices.Clone(h.Readings), func(r Reading) bool { return r.Erased || (r.Lost && r.IsLate()) })
+	readings := slices.DeleteFunc(slices.Clone(h.Readings), func(r Reading) bool { return r.Erased || r.IsVoided() || (r.Lost && r.IsLate()) })
 	slices.SortStableFunc(readings, func(a, b Reading) int { return h.Due(a).Time.Compare(h.Due(b).Time) })
 	return readings
-}
-
-// siteOf returns the site that the reading has seen, unless the owner has corrected that past.
-func (h *Hub) siteOf(r Reading) string {
-	site := r.Site
-	for _, e := range h.Events {
-		if corrected, ok := e.Sites[r.Device]; ok && e.Span.Has(h.Due(r).Time) {
-			site = corrected
-		}
-	}
-	return site
 }
 
 // step is what one reading adds to the increase of a counter.
