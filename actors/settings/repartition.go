@@ -44,6 +44,8 @@ func CheckRepartition(key string) error {
 		// The positions of a history are in its manifest, and are bound to the IDs of topics as well.
 	case "history-deleted", HistoryEdited:
 		// A deletion names a time, and no offset.
+	case "history-corrected", "history-change":
+		// A correction names rows of the history's files, which keep the partitions and offsets of the earlier log.
 	default:
 		return fmt.Errorf("cannot change the number of partitions, because this version of gemello does not know the setting %.200q; use the version that created the backup", key)
 	}

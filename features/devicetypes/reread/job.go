@@ -225,11 +225,16 @@ func (a *attempt) finish(r *record) {
 }
 
 // readRow returns the new readings of a row, with the owner's corrections.
-func (a *attempt) readRow(ctx context.Context, shown *history.Row, recorded int64) ([]byte, error) {
-	row := new(*shown)
+func (a *attempt) readRow(ctx context.Context, stored *history.Row, recorded int64) ([]byte, error) {
+	row, shown := new(*stored), new(*stored)
 	outcome, err := a.judge(ctx, a.name, row, recorded, a.PresentTwins)
 	if outcome == "" {
-		return shown.Readings, err
+		return stored.Readings, err
+	}
+
+	shown.Readings, err = a.Rewriter.Corrected(stored) // the file may not have followed a correction yet
+	if err != nil {
+		return nil, err
 	}
 	a.Counts[outcome]++
 	result := shown.Readings

@@ -218,11 +218,12 @@ func (r *reader) judge(ctx context.Context, name string, row *history.Row, recor
 		return "", err
 	}
 	row.Readings = device.Readings(row.Readings).Original()
-	readBy := device.Readings(row.Readings).Type()
+	t, readBy := r.types.Named(name), device.Readings(row.Readings).Type()
 
 	isMember := r.from.t != nil && r.from.t.Name == name
 	isEarlier := recorded < r.from.Since
-	isClaimed := readBy == name || has(r.forced, r.from.ref.Device)
+	isUsable := t != nil && t.Compiled != nil
+	isClaimed := isUsable && (readBy == name || has(r.forced, r.from.ref.Device))
 	mayBeOfOtherType := !isClaimed && !presentTwins && r.mayBeRetyped(row, recorded)
 
 	switch {

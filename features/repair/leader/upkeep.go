@@ -235,6 +235,9 @@ func (u *upkeep) applyRows(now time.Time) {
 
 		if !w.isSwitching() {
 			for _, n := range u.stamps.NotesAfter(t.Topic, t.Noted) {
+				if n.Cause == reasons.Recreated {
+					t.BeginWith(w.sourceTables())
+				}
 				w.enqueue(t.Take(n, sight, w.switchTime(), windows.TickOf(now)))
 			}
 		}

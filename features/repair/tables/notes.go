@@ -63,6 +63,18 @@ func (t *Table) SeeRows(s Sight, stamps *settings.Stamps, now windows.Tick) {
 	}
 }
 
+// BeginWith makes a table that has had no row yet begin with the tables that its pipeline reads. A reader that is
+// deleted before its first window closes has lost that window, which began before any row.
+func (t *Table) BeginWith(sources []*Table) {
+	if t.Begin != windows.Never {
+		return
+	}
+
+	for _, source := range sources {
+		t.Begin = min(t.Begin, source.Begin)
+	}
+}
+
 // Take moves a note into the set, after [Table.SeeRows]. It returns the windows that are pending instead. switched is
 // the time up to which the runs before the newest edit write rows, or Unset.
 func (t *Table) Take(n settings.Note, s Sight, switched, now windows.Tick) (pending doubts.Set) {

@@ -118,9 +118,18 @@ func (t *Table) awaiting(use pastsql.TypeUse) doubts.Set {
 func (t *Table) seeStale(use pastsql.TypeUse, hasChanged bool, now windows.Tick) doubts.Set {
 	cause := reasons.Reason{Code: reasons.NeedsReread, Subject: use.Name}
 	awaiting := forDevices(t.awaiting(use), use.Devices)
-	if !hasChanged { // the owner has accepted those readings before
-		awaiting = awaiting.Without(t.Entries.Where(func(e doubts.Entry) bool { return e.Accepted && e.Cause == cause })).OnGrid(t.Grid())
+	isAccepted := func(e doubts.Entry) bool { return e.Accepted && e.Cause == cause }
+
+	// The owner has accepted those readings, but only under the drivers of that time. The survey of new drivers ends
+	// after they have changed, so the entries must remember that.
+	if hasChanged {
+		t.Entries = t.Entries.Changed(func(e *doubts.Entry) {
+			if isAccepted(*e) {
+				e.Cause.Code = reasons.DriverChanged
+			}
+		})
 	}
+	awaiting = awaiting.Without(t.Entries.Where(isAccepted)).OnGrid(t.Grid())
 
 	isFormer := func(e doubts.Entry) bool { return e.IsOpen() && e.Cause == cause }
 	former := t.Entries.Where(isFormer)
