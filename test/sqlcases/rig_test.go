@@ -142,3 +142,5 @@ func (r *rig) Query(context.Context, *query.Query, query.Cursor, int) (page quer
 	}
 	return page, nil
 }
+
+func (r *rig) Remains(context.Context, device.Ref) ([]byte, error) { return nil, nil }

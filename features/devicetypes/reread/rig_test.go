@@ -19,6 +19,7 @@ import (
 	"github.com/gemello/gemello/device/latest"
 	"github.com/gemello/gemello/features/devicetypes/catalog"
 	"github.com/gemello/gemello/features/devicetypes/typefile"
+	"github.com/gemello/gemello/features/history/corrections"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/persistence/history/historytest"
@@ -50,7 +51,9 @@ type rig struct {
 	reads, scans int      // of twins, and of the past
 	slow         bool     // surveys run out of time
 	inFiles      bool
-	skew         int64 // of the log's timestamps against the node's clock
+	remains      map[string][]byte
+	corrections  corrections.List // of the device a
+	skew         int64            // of the log's timestamps against the node's clock
 
 	mu     sync.Mutex // guards latest
 	latest map[string]latest.Values
@@ -91,7 +94,7 @@ func (r *rig) want(got any, want string) {
 
 func (r *rig) tag(i int, tags string) {
 	r.now = r.now.Add(time.Second)
-	_, err := r.docs[i].Twin.Apply(&device.TwinChange{Body: []byte(`{"tags":` + tags + `}`)}, r.now)
+	_, err := r.docs[i].Twin.Apply(&device.TwinChange{Body: []byte(`{"tags":` + tags + `}`), KeepsHistory: r.s != nil && r.s.NamesTypes != nil}, r.now)
 	r.changed = append(r.changed, r.docs[i].Identity.DeviceID)
 	r.must(err)
 }
@@ -272,3 +275,9 @@ func (r *rig) Rewrite(_ context.Context, w pastsql.Rewrite) error {
 	}
 	return nil
 }
+
+func (r *rig) Remains(_ context.Context, ref device.Ref) ([]byte, error) {
+	return r.remains[ref.Device], nil
+}
+
+func (r *rig) Corrected(row *history.Row) ([]byte, error) { return r.corrections.Apply(row), nil }

@@ -44,7 +44,7 @@ func TestStampsGrowAlsoIfTheClockGoesBackAndDeletionsAreDropped(t *testing.T) {
 		}
 		return set
 	}
-	add := func(id string, through int64) Set { return load(s.Add(t.Context(), id, through, device.Audit{})) }
+	add := func(id string, through int64) Set { return load(s.Add(t.Context(), id, through, nil, device.Audit{})) }
 	add("a", 1000)
 	edition := string(m.values[settings.HistoryEdited])
 	add("b", 900)

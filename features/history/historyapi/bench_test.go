@@ -225,3 +225,5 @@ func (b *bench) serve() func(ctx context.Context, secret, method, path, body, ac
 		return &response{resp.StatusCode, resp.Header}, content, errors.Join(err, resp.Body.Close())
 	}
 }
+
+func (d *memoryDevices) Remains(context.Context, device.Ref) ([]byte, error) { return nil, nil }

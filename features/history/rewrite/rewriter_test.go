@@ -25,7 +25,7 @@ func TestOnlyTheSelectedRowsChange(t *testing.T) {
 	from := r.now().UnixMilli()
 	r.file("aabc")
 	r.send("a")
-	must(t, r.deleted.Add(t.Context(), "c", r.now().UnixMilli(), device.Audit{}))
+	must(t, r.deleted.Add(t.Context(), "c", r.now().UnixMilli(), nil, device.Audit{}))
 	before, request := r.files(), r.request()
 	request.Arrived = request.Arrived.WithFromMillis(from)
 	request.DryRun = true

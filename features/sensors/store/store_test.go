@@ -154,9 +154,9 @@ func TestAFittingNameGrantsNothing(t *testing.T) {
 	r.apply(Rule{Name: "z2", Via: "other", Template: "z/{deviceId}", Prefix: "z-", Create: 9})
 	r.want("other", "other", "z/b")
 
-	r.must(r.Assign(t.Context(), "z", "attic", "z-a", hubtest.Audit))
+	r.assign(t, "z", "attic", "z-a")
 	r.want("z-a gw", "gw", "z/attic", "z/a")
-	r.must(r.Assign(t.Context(), "z", "a", "z-a", hubtest.Audit))
+	r.assign(t, "z", "a", "z-a")
 	r.wantProblem("")
 	r.must(r.Unassign(t.Context(), "z", "a", hubtest.Audit))
 	r.want("gw", "gw", "z/a")
@@ -298,4 +298,10 @@ func TestNodesShareTheLimitAndTheStatus(t *testing.T) {
 			t.Errorf("the status is %+v", s)
 		}
 	}
+}
+
+func (r *rig) assign(t *testing.T, rule, name, deviceID string) {
+	t.Helper()
+	_, err := r.Assign(t.Context(), rule, name, deviceID, hubtest.Audit)
+	r.must(err)
 }

@@ -13,7 +13,7 @@ func TestAWriteThatArrivesAfterItsAssignmentEndedIsWithdrawn(t *testing.T) {
 	r := start(t, zigbee(0))
 	assign := func() Assignment {
 		r.put("valve", "", device.Enabled)
-		r.must(r.Assign(t.Context(), "z", "m1", "valve", hubtest.Audit))
+		r.assign(t, "z", "m1", "valve")
 		a, _ := r.AssignmentOf("valve")
 		return a
 	}
