@@ -69,6 +69,7 @@ func deviceProbes() []string {
 		"GET devices/ID/modules/m/commands", "GET devices/ID/history?from=1h", "GET devices/ID/history/chart?from=1h", "GET devices/ID/offer", "GET devices/ID/actors",
 		"GET devices/ID/type", "GET devices/ID/sensors", `POST devices/ID/fields {"asNumber":1}`, "DELETE devices/ID/fields/asNumber",
 		"GET twins/ID", "GET twins/ID?version=2", "GET twins/ID/history", "GET twins/ID/diff?from=2020-01-01T00:00:00Z", "GET twins/ID/modules/m",
+		"GET twins/ID/periods", "GET twins/ID/periods?module=m",
 		`PATCH twins/ID {"properties":{"desired":{"by":"operator"}}}`, `PATCH twins/ID/modules/m {"properties":{"desired":{"by":"operator"}}}`,
 		`PUT twins/ID {"tags":{"site":"milan"}}`, `PUT twins/ID/modules/m {"tags":{"site":"milan"}}`,
 		"POST twins/ID/methods" + method, "POST twins/ID/modules/m/methods" + method,

@@ -23,6 +23,10 @@ func lowestLevel(method, path string) int {
 		return apitest.LimitedViewer
 	case in(path, "devices/{device}/certificate devices/{device}/revocation history/imports"), method == "DELETE" && path == "devices/{device}/history":
 		return apitest.Administrator
+	case path == "twins/{device}/periods" && method == "GET":
+		return apitest.Viewer
+	case in(path, "devices/{device}/history/corrections history/corrections history/corrections/{id} twins/{device}/periods"):
+		return apitest.Operator
 	case in(path, "backups device-ca device-certificates schema-registries sensors") && method == "GET":
 		return apitest.Viewer
 	case path == "mqtt/clients" && method == "GET":
