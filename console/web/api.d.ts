@@ -48,6 +48,13 @@ export type ChartField = components["schemas"]["ChartField"];
 export type ChartMessage = components["schemas"]["ChartMessage"];
 export type Command = components["schemas"]["Command"];
 export type QueuedCommand = components["schemas"]["QueuedCommand"];
+export type CorrectionRequest = components["schemas"]["CorrectionRequest"];
+export type Correction = components["schemas"]["Correction"];
+export type CorrectionList = components["schemas"]["CorrectionList"];
+export type CorrectionResult = components["schemas"]["CorrectionResult"];
+export type TagBackdating = components["schemas"]["TagBackdating"];
+export type TagPeriods = components["schemas"]["TagPeriods"];
+export type TagPeriod = components["schemas"]["TagPeriod"];
 export type DashboardList = components["schemas"]["DashboardList"];
 export type DashboardPicture = components["schemas"]["DashboardPicture"];
 export type DashboardSummary = components["schemas"]["DashboardSummary"];
@@ -1001,6 +1008,115 @@ export interface components {
             mqttTopic?: string;
             /** @description Why the device does not receive a message with an MQTT topic now. */
             waitReason?: string;
+        };
+        /** @description Give `from` and `to` to void readings, or `at` and `values` to correct a reading. All times are times of measurement: a UTC date or time, or a time ago such as `1h`. */
+        CorrectionRequest: {
+            /** @description Void the readings at or after this time. */
+            from?: string;
+            /** @description Void the readings before this time. */
+            to?: string;
+            /** @description Void only these fields, such as `energy` or `gps.lat`. The default is whole readings. */
+            fields?: string[];
+            /** @description The time of the reading to correct. A time without seconds or milliseconds stands for the only reading of that minute or second. */
+            at?: string;
+            /** @description The right values, by the names of their fields. A value cannot be null. */
+            values?: JSONObject;
+            /** @description Change only the readings of this module. The default is the readings of the device and all its modules. */
+            module?: string;
+            /** @description At most 500 bytes, for the list of corrections and the audit trail. */
+            reason?: string;
+            /** @description Count the readings, but change nothing. */
+            dryRun?: boolean;
+        };
+        Correction: {
+            /** @description It is absent in a dry run. */
+            id?: string;
+            deviceId: string;
+            /** @description Present if the correction is limited to a module. */
+            module?: string;
+            /** @enum {string} */
+            action: "void" | "correct";
+            /**
+             * Format: date-time
+             * @description When the first chosen reading was measured.
+             */
+            from: string;
+            /**
+             * Format: date-time
+             * @description When the last chosen reading was measured.
+             */
+            to: string;
+            /** @description The voided or corrected fields. It is absent if whole readings are voided. */
+            fields?: string[];
+            /** @description The corrected values, by the names of their fields. */
+            values?: JSONObject;
+            /** @description Number of readings that the correction changed when it was made. */
+            readings: number;
+            /**
+             * Format: date-time
+             * @description When the correction was made.
+             */
+            time: string;
+            /** @description Who made the correction. */
+            by?: string;
+            reason?: string;
+        };
+        CorrectionList: {
+            corrections: components["schemas"]["Correction"][];
+            /** @description Number of older corrections that did not fit. It is absent if there are none. */
+            omitted?: number;
+        };
+        CorrectionResult: {
+            correction: components["schemas"]["Correction"];
+            /** @description Number of changed readings. */
+            readings: number;
+            /** @description The first five changed readings. An undo has none. */
+            examples?: {
+                /**
+                 * Format: date-time
+                 * @description The time of measurement.
+                 */
+                time: string;
+                /** @description The reading before the correction. */
+                before: unknown;
+                /** @description The reading after the correction, or null if the reading is voided. */
+                after: unknown;
+            }[];
+            dryRun?: boolean;
+            /** @description Advice about the pipelines that do not follow by themselves. */
+            notes?: string[];
+        };
+        TagBackdating: {
+            /** @description A patch with at least one tag. Null removes a tag. */
+            tags: JSONObject;
+            /** @description The patch holds from this time on: a UTC date or time, or a time ago such as `7d`. The time cannot be in the future. */
+            since: string;
+            /** @description The patch holds only before this time, and the present tags stay. The time cannot be in the future. */
+            until?: string;
+        };
+        TagPeriods: {
+            /** @description In the order of their tags, and then of their times. */
+            periods: components["schemas"]["TagPeriod"][];
+            /** @description After a patch: advice about the pipelines that do not follow by themselves. */
+            notes?: string[];
+        };
+        /** @description A time in which a top-level tag had one value. */
+        TagPeriod: {
+            tag: string;
+            /**
+             * Format: date-time
+             * @description It is absent in a tag's first period.
+             */
+            since?: string;
+            /**
+             * Format: date-time
+             * @description It is absent in a tag's last period.
+             */
+            until?: string;
+            /** @description Null if the twin had no such tag. It is absent if the value is no longer known, because the twin has reached the limit of periods. */
+            value?: unknown;
+            /** @description True if the value was set afterwards, for at least a part of the period. */
+            backdated?: boolean;
         };
         DashboardList: {
             dashboards: components["schemas"]["DashboardSummary"][];
@@ -2368,8 +2484,12 @@ export interface components {
             module?: string;
             /** @description Present if the message has properties. */
             properties?: JSONObject;
-            /** @description Present if the device had a type. With `by=measured`, only the readings in the range, oldest first. */
+            /** @description Present if the device had a type, or if a correction has changed the message. With `by=measured`, only the readings in the range, oldest first. */
             readings?: components["schemas"]["HistoryReading"][];
+            /** @description True if all readings of the message are voided. `body` is still what the device sent. */
+            voided?: boolean;
+            /** @description True if a correction has changed or voided a part of the message. `readings` has the result. */
+            corrected?: boolean;
         };
         /** @description What a driver has made of a message, or of a part of a batch. */
         HistoryReading: {
@@ -3603,6 +3723,8 @@ export interface components {
             effects?: components["schemas"]["Effects"];
             /** @enum {string} */
             result: "created" | "updated" | "unchanged" | "deleted" | "assigned" | "unassigned";
+            /** @description After an assignment: the other device that had the sensor's name. That device keeps the readings so far. */
+            previous?: string;
             warnings?: string[];
         };
         DeviceSensors: {
@@ -4425,7 +4547,9 @@ export interface components {
             dryRun: boolean;
             presentTwins: boolean;
             percent: number;
-            /** @description Messages by outcome: `changed`, `unmatched` (changed, and no driver's condition holds), `same`, `keptImported`, `keptFailed`, `keptTwin` and `keptEarlier`. A count of 0 is left out. */
+            /** @description Present if the request has named devices. */
+            devices?: string[];
+            /** @description Messages by outcome: `changed`, `unmatched` (changed, and no driver's condition holds), `same`, `keptImported`, `keptFailed`, `keptTwin`, `keptEarlier` and `keptType` (the device had another type then). A count of 0 is left out. */
             counts: {
                 [key: string]: number;
             };
