@@ -48,8 +48,9 @@ func Links(script string, queries []*sql.Query, at resource.Link) (links []resou
 	return links
 }
 
-// tagTest matches a comparison whose group means the same in a device query.
-var tagTest = regexp.MustCompile(`^(?:\w+\.)?\$twin\.(tags[.\w]+ = '[^'\\]*')$`)
+// tagTest matches a comparison whose group means the same in a device query. For a new reading, $tags has the
+// present tags.
+var tagTest = regexp.MustCompile(`^(?:\w+\.)?\$(?:twin\.)?(tags[.\w]+ = '[^'\\]*')$`)
 
 // tagTests returns the values of tags that a SQL condition requires, as conditions of a device query.
 func tagTests(x syntax.Expr) []string {

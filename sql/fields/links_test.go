@@ -70,3 +70,17 @@ func TestLinksOfAnExpression(t *testing.T) {
 	}
 	checkLinks(t, text, []*sql.Query{x.Query}, "devices. devices.a devices.b:2")
 }
+
+func TestATagInTheConditionLimitsTheDevicesOfLinks(t *testing.T) {
+	for _, column := range []string{"$twin.tags.site", "$tags.site"} {
+		script := "SELECT a FROM devices WHERE " + column + " = 'milan'"
+		queries, err := sql.Compile(script, sql.Options{})
+		if err != nil {
+			t.Fatal(script, err)
+		}
+
+		if got := Links(script, queries, resource.Link{})[0].Devices; got != "tags.site = 'milan'" {
+			t.Errorf("%s reads the devices %q", script, got)
+		}
+	}
+}

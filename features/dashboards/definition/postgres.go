@@ -68,10 +68,13 @@ func (q *Query) postgresTags(lookup Lookup) (protect.Tags, error) {
 	}
 	tags := sql.Tags(compiled.Plans...)
 	hasTwins := slices.ContainsFunc(compiled.Sources, func(s string) bool { return s == syntax.TwinsSource || sql.CarriesTwins(s) })
+	text := strings.ToLower(q.SQL)
+	namesTwin := strings.Contains(text, syntax.TwinText) || strings.Contains(text, syntax.TagsText)
+
 	switch {
 	case hasTwins && starItem.MatchString(q.SQL):
 		return protect.Tags{{}}, nil
-	case !hasTwins && (compiled.Plans != nil || !strings.Contains(strings.ToLower(q.SQL), "$twin")):
+	case !hasTwins && (compiled.Plans != nil || !namesTwin):
 		return tags, nil
 	}
 	for _, name := range slices.AppendSeq(sqlWord.FindAllString(q.SQL, -1), q.Names()) {

@@ -36,7 +36,7 @@ func bucketFor(kind definition.Kind, r pastsql.Range) time.Duration {
 // if those never change. The older points of the previous result can then be kept. That excludes:
 //
 //   - TIMESTAMP BY, topics and a range by measurement, where a new record can have any time.
-//   - $twin, because a changed twin affects all messages of its device.
+//   - $twin and $tags, because a changed twin or a backdated tag affects earlier messages of its device.
 //   - Joins, analytic functions and steps with windows, whose rows depend on other windows.
 //   - TOP and ORDER BY, which choose among the rows of all windows.
 type window struct {
