@@ -47,7 +47,7 @@ test('a plain MQTT device gets a short key and a sample that uses the key', asyn
 
 test('the query editor offers twin fields, and time fields take relative times', async () => {
   const page = await visit('#/pipelines/temperature?do=edit');
-  await page.getByText('Twin fields ($twin)').click();
+  await page.getByText('Tags and twin fields').click();
   await click(page, '$twin.properties.desired.');
   const query = page.getByRole('textbox', { name: 'Query' });
   match(await query.inputValue(), /\$twin\.properties\.desired\./);

@@ -50,7 +50,7 @@ export function draftOf(original) {
     secondAxis: panel.secondAxis,
     title: form && title === titleOf(kind, form) ? '' : title,
     mode: form || !text ? 'form' : panel.sql ? 'sql' : 'devices',
-    form: form ?? newForm(),
+    form: form ?? newForm({ datedTags: true }),
     display: displayOf(panel),
   };
 }

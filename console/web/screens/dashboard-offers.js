@@ -26,6 +26,7 @@ const MOST_COLUMNS = 12;
 function offer(text, kind, choices, title, types = []) {
   const form = newForm(choices);
   form.measured = form.source === 'messages' || undefined;
+  form.datedTags = true;
   describeFields(form, types);
   const unit = unitOf(form) || undefined;
   return { text, panel: withForm({ kind, title: title ?? titleOf(kind, form), unit }, form) };

@@ -32,6 +32,8 @@ import { caption, describe } from './shared-types.js';
  * @property {Path} [point] the position on a map. A last name such as `lat, lon` stands for two fields.
  * @property {Path[]} [cast] those of the chosen fields that are booleans, or numbers in strings
  * @property {boolean} [measured] single messages are listed by their time of measurement
+ * @property {boolean} [datedTags] SQL reads a tag as it was at each message's time. Without this choice, which older
+ *   panels lack, SQL reads the present tag.
  * @property {Record<string, import('./shared-types.js').Description>} [described] the labels and units of the chosen
  *   fields. They are copied from the device types, so that the query still follows from the form after a type has changed.
  */
@@ -107,6 +109,14 @@ const sql = {
   list: (/** @type {string} */ items) => `(${items})`,
   present: (/** @type {string} */ field) => `${field} IS NOT NULL`,
   count: 'COUNT(*)',
+};
+/** @type {typeof sql} */
+const datedSql = {
+  ...sql,
+  field: (path) =>
+    path[0] === TWIN && path[1] === 'tags'
+      ? ['$tags', ...path.slice(2).map(bracketed)].join('.')
+      : sql.field(path),
 };
 /** @type {typeof sql} */
 const deviceQuery = {
@@ -207,7 +217,7 @@ export function queryOf(kind, form) {
   const [aggregate, subject] =
     kind === 'states' ? ['last', form.state ?? []] : [form.aggregate, form.field];
   const latest = source === 'latest',
-    dialect = latest ? deviceQuery : sql;
+    dialect = latest ? deviceQuery : form.datedTags ? datedSql : sql;
   const [names, columns, groups] = /** @type {string[][]} */ ([[], [], []]);
   /** Adds a column under a name that no other column has. @param {string} expression @param {string} wanted */
   function select(expression, wanted) {

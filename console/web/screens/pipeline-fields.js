@@ -8,7 +8,7 @@ import { matchingFields, recentFields, typeOf } from './pipeline-recent.js';
 /** @typedef {import('../base/editor.js').Suggestion} Suggestion */
 
 /** The sections of the sender's twin, which a query over device messages can read. */
-const twinSections = ['$twin.tags.', '$twin.properties.desired.', '$twin.properties.reported.'];
+const twinSections = ['$tags.', '$twin.tags.', '$twin.properties.desired.', '$twin.properties.reported.'];
 
 /** @type {Suggestion[]} */
 const words = [
@@ -19,7 +19,7 @@ const words = [
   { text: 'SlidingWindow(second, 60)', detail: 'the last 60 s, at each change' }, { text: 'SessionWindow(minute, 5, 60)', detail: 'ends after 5 min of silence' }, { text: 'Windows(', detail: 'several windows' },
   { text: 'LIMIT DURATION(minute, 5)', detail: 'how far OVER looks back' }, ...['LAG', 'LAST', 'ISFIRST', 'AnomalyDetection_SpikeAndDip', 'AnomalyDetection_ChangePoint'].map((f) => ({ text: `${f}(`, detail: 'analytic function' })),
   { text: 'HOLD Duration(hour, 1)', detail: 'how long a reading stays valid' }, ...['TIME_AVG', 'TIME_WHEN', 'INCREASE'].map((f) => ({ text: `${f}(`, detail: 'aggregate with HOLD' })),
-  ...twinSections.map((text) => ({ text, detail: 'device twin' })), { text: '$time', detail: 'time of measurement' },
+  ...twinSections.map((text) => ({ text, detail: text === '$tags.' ? 'tag at the event time' : 'device twin' })), { text: '$time', detail: 'time of measurement' },
   { text: 'COUNT(*)', detail: 'number of records' }, { text: 'COUNT(DISTINCT ', detail: 'number of distinct values' }, { text: 'PERCENTILE_CONT(0.95) OVER (ORDER BY ', detail: 'aggregate' },
   { text: 'TopOne() OVER (ORDER BY ', detail: 'first record in the given order' }, { text: 'COLLECT()', detail: 'all records as an array' }, ...['AVG', 'SUM', 'MIN', 'MAX', 'STDEV', 'VAR'].map((f) => ({ text: `${f}(`, detail: 'aggregate' })),
   ...['CAST', 'TRY_CAST', 'COALESCE', 'IIF', 'NULLIF', 'ROUND', 'ABS', 'FLOOR', 'CEILING', 'UPPER', 'LOWER', 'LEN', 'SUBSTRING', 'REPLACE', 'CONCAT', 'DATEADD', 'DATEDIFF', 'DATEPART', 'GetArrayElement', 'GetArrayLength', 'GetType', 'ISNULL', 'CreatePoint', 'CreatePolygon', 'ST_DISTANCE', 'ST_WITHIN', 'ST_INTERSECTS'].map((f) => ({ text: `${f}(` })),
@@ -82,7 +82,7 @@ export function fields({ signal, inputs, format, changed, past }) {
         buttons(source.fields),
         more > 0 && h('small', {}, `${source.truncated ? 'At least ' : ''}${count(more)} more ${more === 1 ? 'field is' : 'fields are'} not listed. Start typing a name to get suggestions.`),
         source.builtins.length > 0 && h('details', {}, h('summary', {}, 'Built-in fields'), buttons(source.builtins)),
-        name === 'devices' && !format().dialect && h('details', {}, h('summary', {}, 'Twin fields ($twin)'), h('ul', {}, twinSections.map((text) => h('li', { key: text },
+        name === 'devices' && !format().dialect && h('details', {}, h('summary', {}, 'Tags and twin fields'), h('ul', {}, twinSections.map((text) => h('li', { key: text },
           h('button', { type: 'button', class: 'm', title: 'Insert this prefix, then type the name of the field', click: () => insert(text) }, text))))));
     }),
   };
