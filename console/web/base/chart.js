@@ -44,19 +44,19 @@ function round(low, high, decimals) {
   return marks;
 }
 
-/** @param {{ label: string, signal: AbortSignal, unit?: string, bars?: boolean, height?: number, decimals?: number, pick?: (time: number) => void }} o pick: a press on the chart */
+/** @param {{ label: string, signal: AbortSignal, unit?: string, bars?: boolean, height?: number, decimals?: number, pick?: (time: number) => void, zoom?: (from: number, to: number) => void }} o pick: a press on the chart; zoom: a drag across it with the mouse */
 export function chart(o) {
   const { unit = '', height = 150, decimals = 1 } = o;
   /** @type {Picture} */
   let picture = { from: 0, to: 1, series: [] };
-  let pointer = NaN, tableAt = -Infinity, paintedAt = -Infinity, later = 0;
+  let pointer = NaN, anchor = NaN, tableAt = -Infinity, paintedAt = -Infinity, later = 0;
   let width = 0, font = ''; // asked for in a picture, they would have the browser lay the page out
   const [canvas, table, legend, node] = keep(() => {
     /** @type {HTMLCanvasElement} */
     const c = h('canvas', {
       'aria-hidden': 'true', style: { height: `${height}px` },
       pointermove: (e) => { pointer = e.offsetX; redraw(); }, pointerleave: () => { pointer = NaN; redraw(); },
-      pointerdown: (e) => o.pick?.(timeAt(e.offsetX)),
+      pointerdown: press, pointerup: release, pointercancel: () => { anchor = NaN; },
     });
     const t = h('table', {}), l = h('ul', { class: 'legend', 'aria-label': 'Legend', hidden: true });
     return [c, t, l, h('figure', { class: 'chart', 'aria-label': o.label }, c, l, h('div', { class: 'unseen' }, t))];
@@ -77,6 +77,19 @@ export function chart(o) {
   let left = 0; // of the picture; what stands before it are values
   /** @param {number} x @returns {number} */
   const timeAt = (x) => picture.from + ((x - left) / (width - left)) * (picture.to - picture.from);
+  /** @param {PointerEvent} e */
+  function press(e) {
+    o.pick?.(timeAt(e.offsetX));
+    if (!o.zoom || e.pointerType !== 'mouse' || e.button !== 0) return; // a finger scrolls the page
+    anchor = e.offsetX;
+    canvas.setPointerCapture(e.pointerId);
+  }
+  /** A drag of a few pixels is a click. @param {PointerEvent} e */
+  function release(e) {
+    const [from, to] = [anchor, e.offsetX].sort((a, b) => a - b).map((x) => Math.min(Math.max(x, left), width));
+    anchor = NaN;
+    if (to - from >= 8) o.zoom?.(timeAt(from), timeAt(to));
+  }
 
   function paint() {
     const g = canvas.getContext('2d');
@@ -131,6 +144,8 @@ export function chart(o) {
       g.fillStyle = colour(node, 'color-mix(in srgb, var(--red) 16%, transparent)');
       g.fillRect(x(picture.band[0]), top, Math.max(2, x(picture.band[1]) - x(picture.band[0])), bottom - top);
     }
+    g.fillStyle = colour(node, 'color-mix(in srgb, var(--water) 16%, transparent)');
+    if (isFinite(anchor)) g.fillRect(anchor, top, pointer - anchor, bottom - top);
     for (const one of series.reverse()) {
       g.fillStyle = g.strokeStyle = colour(node, colourOf(one));
       g.lineWidth = one.chosen ? 2 : 1.25;

@@ -3,6 +3,7 @@
 import { chart } from '../base/chart.js';
 import { count, when } from '../base/format.js';
 import { h } from '../base/nodes.js';
+import { may } from '../base/rights.js';
 import { isBookkeeping, parse } from './devices-fields.js';
 import { caption, describe } from './shared-types.js';
 
@@ -25,9 +26,12 @@ export function gapOf(points, step) {
 
 /**
  * @param {import('./device.js').Context} ctx
- * @param {(time: number) => void} zoom shows the messages around a time of measurement
+ * @param {object} actions
+ * @param {(time: number) => void} actions.zoom shows the messages around a time of measurement
+ * @param {(name: string, from: number, to: number) => void} actions.select takes a stretch of a field's time axis
+ * @param {(name: string) => import('../base/nodes.js').Child} actions.below draws what follows a field's chart
  */
-export function fieldPlots(ctx, zoom) {
+export function fieldPlots(ctx, { zoom, select, below }) {
   /** @type {Map<string, ReturnType<typeof chart>>} */
   const plots = new Map();
   /** The fields that the user has chosen. @type {string[] | null} */
@@ -61,7 +65,9 @@ export function fieldPlots(ctx, zoom) {
   /** @param {Field} field @param {boolean} zooms */
   function plot({ name, points }, zooms) {
     const { label = name, unit } = described(name);
-    const one = plots.get(keyOf(name)) ?? chart({ label, unit, signal: ctx.signal, decimals: 2 });
+    const options = { label, unit, signal: ctx.signal, decimals: 2 };
+    const drag = may('device_history_chart') ? select.bind(null, name) : undefined;
+    const one = plots.get(keyOf(name)) ?? chart({ ...options, zoom: drag });
     plots.set(keyOf(name), one);
     const low = points.reduce((a, b) => (b[1] < a[1] ? b : a));
     const high = points.reduce((a, b) => (b[1] > a[1] ? b : a));
@@ -75,6 +81,7 @@ export function fieldPlots(ctx, zoom) {
         h('small', {}, extreme('Min', low, zooms), ' ', extreme('Max', high, zooms)),
       ),
       one.node,
+      below(name),
     );
   }
 

@@ -23,6 +23,14 @@ const NEWEST = 20;
 /** @typedef {{ from: number, to: number }} Span */
 /** @typedef {Pick<import('../api').ChartMessage, 'time' | 'text' | 'encoding'> & { measured?: string }} Message */
 
+/** Returns the time of measurement of a message without a type: its creation time if that is plausible, and else its arrival. @param {import('../api').Record} record */
+function measuredAt({ timestamp, headers = {} }) {
+  const properties = new URLSearchParams(headers.props?.replaceAll('+', '%2B'));
+  const created = ms(properties.get('$.ctime') ?? properties.get('iothub-creation-time-utc'));
+  const isPlausible = created >= Date.UTC(2000) && created <= ms(timestamp) + 5 * MINUTE;
+  return isPlausible ? created : ms(timestamp);
+}
+
 /** What both sources have. */
 class Readings {
   /** @type {Map<string, Field>} */
@@ -51,6 +59,10 @@ class Readings {
 export class LiveReadings extends Readings {
   /** @type {number[]} */
   arrivals = [];
+  /** For each of the arrivals, the message's time of measurement. @type {number[]} */
+  measurements = [];
+  /** The arrivals whose points come from the history, and not from the log. @type {Set<number | undefined>} */
+  replaced = new Set();
   newestEvent = -Infinity;
   /** When the message of each point arrived. @type {WeakMap<Point, number>} */
   arrivalOf = new WeakMap();
@@ -59,6 +71,7 @@ export class LiveReadings extends Readings {
   add(record) {
     const { timestamp, encoding, value } = record;
     if (this.arrivals.push(ms(timestamp)) > LATEST) this.arrivals.shift();
+    if (this.measurements.push(measuredAt(record)) > LATEST) this.measurements.shift();
     this.messages = this.arrivals.length;
     this.span = { from: this.arrivals[0], to: ms(timestamp) + 1 };
     const text = encoding ? String(value).slice(0, 1000) : json(value, { longest: 1000 });
@@ -72,7 +85,12 @@ export class LiveReadings extends Readings {
     this.measured = Boolean(readings);
     for (const { time, values } of readings ?? [])
       this.addEvent(time || ms(timestamp), values, ms(timestamp));
-    if (encoding || readings) return;
+    if (!encoding && !readings) this.addBody(record);
+  }
+
+  /** Adds the points of a message without a type. @param {import('../api').Record} record */
+  addBody(record) {
+    const { timestamp, value } = record;
     for (const event of Array.isArray(value) ? value.slice(0, 100) : [value]) {
       const one = { ...record, value: event };
       this.timeField ||= guessField([one], []);
@@ -102,6 +120,21 @@ export class LiveReadings extends Readings {
     field.points.push(point);
     if (last && last[0] > point[0]) field.points.sort((a, b) => a[0] - b[0]);
     if (field.points.length > LATEST) field.points.shift();
+  }
+
+  /**
+   * Returns when the points in a stretch of a field's axis were measured, or null if the stretch has
+   * no points. Without a type, the axis has the arrival or a field of the message instead.
+   * @param {string} name @param {Span} stretch @returns {Span | null}
+   */
+  measuredSpan(name, { from, to }) {
+    if (this.measured) return { from, to };
+
+    const times = (this.fields.get(name)?.points ?? [])
+      .filter(([at]) => at >= from && at <= to)
+      .map((point) => this.arrivalOf.get(point) ?? NaN)
+      .map((arrival) => this.measurements[this.arrivals.indexOf(arrival)] ?? arrival);
+    return times.length ? { from: Math.min(...times), to: Math.max(...times) + 1 } : null;
   }
 
   /**

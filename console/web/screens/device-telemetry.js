@@ -1,4 +1,5 @@
 // The Telemetry section of a device: the charts, the newest messages and the download of a time range.
+// The corrections of the device's readings follow it.
 
 import { amend, current, go, href } from '../base/address.js';
 import { now } from '../base/api.js';
@@ -10,8 +11,6 @@ import { command, operand, problem, time, waiting } from '../base/parts.js';
 import { may } from '../base/rights.js';
 import { moving } from '../base/state.js';
 import { withoutPaths } from '../frame/hub.js';
-import { historyDownload } from './device-download.js';
-import { historyEraser } from './device-erase.js';
 import { fieldPlots } from './device-plots.js';
 import { FIXED, rangeOf, rangeSelect, spanOf } from './device-range.js';
 import { LiveReadings, PastReadings } from './device-readings.js';
@@ -20,9 +19,17 @@ import { fixed } from './result-choice.js';
 import { rangeForm } from './result-controls.js';
 import { addToDashboard } from './shared-dashboard.js';
 
+/** @typedef {import('./device-readings.js').Span} Span */
+
 const HOUR = 3_600_000;
 
-/** @param {import('./device.js').Context} ctx @param {() => void} arrived is called for each new message, and after the history is deleted */
+/** Widens a span to the times that the fields of a form can show. @param {Span} span @returns {Span} */
+const wholeSeconds = ({ from, to }) => ({
+  from: Math.floor(from / 1000) * 1000,
+  to: Math.ceil(to / 1000) * 1000,
+});
+
+/** @param {import('./device.js').Context} ctx @param {() => void} arrived is called for each new message, and after the history has changed */
 export function telemetry(ctx, arrived) {
   const hasHistory = may('device_history_chart');
   const live = new LiveReadings();
@@ -32,15 +39,46 @@ export function telemetry(ctx, arrived) {
   let reading = new AbortController();
   let timer = 0;
   let corrected = false;
-  const download = historyDownload(ctx);
-  const eraser = historyEraser(ctx, () => {
+  /** @type {ReturnType<typeof import('./device-download.js').historyDownload> | undefined} */
+  let download;
+  /** @type {(() => import('../base/nodes.js').Child) | undefined} */
+  let eraser;
+  /** @type {ReturnType<typeof import('./device-corrections.js').corrections> | undefined} */
+  let corrections;
+  const plots = fieldPlots(ctx, {
+    zoom(at) {
+      const margin = Math.max(5 * readings.step, 5000);
+      change(fixed(at - margin, at + margin));
+    },
+    select(name, from, to) {
+      const span = readings === live ? live.measuredSpan(name, { from, to }) : { from, to };
+      if (span) fix(span);
+    },
+    // A fixed range is always drawn by the time of measurement, which is what a void goes by.
+    below: (name) => range.name === FIXED && corrections?.button(name, wholeSeconds(range)),
+  });
+
+  /** @param {Span} span */
+  function fix(span) {
+    const { from, to } = wholeSeconds(span);
+    change(fixed(from, to));
+  }
+
+  function historyChanged() {
+    corrected = false;
     load();
     arrived();
-  });
-  const plots = fieldPlots(ctx, (at) => {
-    const margin = Math.max(5 * readings.step, 5000);
-    change(fixed(at - margin, at + margin));
-  });
+  }
+
+  /** Loads the actions that the user may take, which the first page does without. */
+  async function loadActions() {
+    if (hasHistory) download = (await import('./device-download.js')).historyDownload(ctx);
+    if (may('correct_readings'))
+      corrections = (await import('./device-corrections.js')).corrections(ctx, historyChanged);
+    if (may('delete_device_history'))
+      eraser = (await import('./device-erase.js')).historyEraser(ctx, historyChanged);
+    ctx.redraw();
+  }
 
   /** Reads the range that the URL names. */
   function load() {
@@ -55,7 +93,7 @@ export function telemetry(ctx, arrived) {
   /** @param {import('../base/address.js').Query} query */
   function change(query) {
     amend({ range: null, from: null, to: null, ...query });
-    download.reset();
+    download?.reset();
     load();
     ctx.redraw();
   }
@@ -63,19 +101,19 @@ export function telemetry(ctx, arrived) {
   /** @param {string} name of a range */
   function choose(name) {
     if (name !== FIXED) return change({ range: name });
-    const { from, to } =
-      readings.messages || range.name ? readings.span : spanOf({ ...range, name: '1h' });
-    change(fixed(Math.floor(from / 1000) * 1000, Math.ceil(to / 1000) * 1000));
+    fix(readings.messages || range.name ? readings.span : spanOf({ ...range, name: '1h' }));
   }
 
-  /** Corrects the live charts once, as soon as both the messages and the device's type are known. */
+  /** Corrects the live charts as soon as the messages are known, and again after a void or an undo. */
   async function correctLive() {
-    if (corrected || !hasHistory || !live.loaded || !live.messages || !ctx.types.length) return;
+    if (corrected || !hasHistory || !live.loaded || !live.messages) return;
     corrected = true;
     await import('./device-reread.js')
       .then((m) => m.correct(live, ctx))
       .catch((e) => {
-        live.error = new Error(`The charts may show readings from before a reread: ${e.message}`);
+        live.error = new Error(
+          `The charts may show readings from before a reread or a correction: ${e.message}`,
+        );
       });
     ctx.redraw();
   }
@@ -125,7 +163,7 @@ export function telemetry(ctx, arrived) {
     const { warnings, truncated } = readings;
     const texts = [
       ...warnings,
-      ...download.warnings.filter(
+      ...(download?.warnings ?? []).filter(
         (w) => w.code === 'skippedFile' || !warnings.some((other) => other.code === w.code),
       ),
     ].map((w) => sentence(withoutPaths(w.message)));
@@ -158,9 +196,9 @@ export function telemetry(ctx, arrived) {
             ? `Newest ${newest.length} of ${count(all)} messages`
             : counted(all, 'message'),
         ),
-        hasHistory && download.controls(wanted, skippedFiles()),
+        download?.controls(wanted, skippedFiles()),
       ),
-      download.problem(),
+      download?.problem(),
       h(
         'ul',
         { class: 'messages', tabindex: 0, 'aria-label': 'Newest messages' },
@@ -183,6 +221,7 @@ export function telemetry(ctx, arrived) {
   }
 
   load();
+  loadActions().catch(reportError);
   moving(ctx.signal, () => {
     plots.paint(readings);
     return 1000;
@@ -214,6 +253,7 @@ export function telemetry(ctx, arrived) {
         ctx.redraw();
       }, 500);
     },
+    corrections: () => corrections?.list(),
     draw() {
       if (readings === live) correctLive();
       const { error, loaded, fields } = readings;
@@ -231,8 +271,16 @@ export function telemetry(ctx, arrived) {
         !error && !loaded && waiting('Loading telemetry'),
         loaded && !fields.size && h('p', { class: 'empty' }, nothing()),
         charts,
+        corrections &&
+          fields.size > 0 &&
+          range.name !== FIXED &&
+          h(
+            'p',
+            { class: 'hint' },
+            'To void readings, drag across a chart or choose a custom range.',
+          ),
         readings.messages > 0 && messages(),
-        range.name && eraser(),
+        range.name && eraser?.(),
         hasHistory && command(...commandWords()),
       );
     },

@@ -80,6 +80,10 @@ export async function open(page, place, signal) {
   let controls;
   /** @type {Promise<void> | undefined} */
   let loadingControls;
+  /** Draws the periods of the tags, once that panel is loaded. @type {(() => import('../base/nodes.js').Child) | undefined} */
+  let periods;
+  /** @type {Promise<void> | undefined} */
+  let loadingPeriods;
   /** @type {Context} */
   const ctx = {
     id, module, page, signal, twin: null, types: [], roles: {}, gone: null, past: null, redraw: () => redraw(),
@@ -95,6 +99,7 @@ export async function open(page, place, signal) {
       who.readOrigin();
       if (twin.capabilities?.iotEdge) loading ??= import('./edge.js').then((m) => { edge = m.device(ctx); }, (e) => { edge = () => problem(e); }).then(ctx.redraw);
       if (!module && may('list_device_actors')) loadingActors ??= import('./actors.js').then((m) => { actors = m.devicePanel(ctx); }, (e) => { actors = () => problem(e); }).then(ctx.redraw);
+      if (may('get_tag_periods')) loadingPeriods ??= import('./device-periods.js').then((m) => { periods = m.periodsPanel(ctx); }, (e) => { periods = () => problem(e); }).then(ctx.redraw);
       if (twin.certificate) loadingCertificate ??= import('./certificates-device.js').then((m) => { certificate = m.certificatePanel(ctx); }, (e) => { certificate = () => problem(e); }).then(ctx.redraw);
       if (!module && twin.properties?.desired?.[OFFER] && may('get_device_offer')) loadingOffer ??= import('./updates-offer.js').then((m) => { offer = m.offerPanel(ctx); }, (e) => { offer = () => problem(e); }).then(ctx.redraw);
       ctx.redraw();
@@ -162,7 +167,7 @@ export async function open(page, place, signal) {
         ...who.way(),
         controls?.(),
         h('div', { class: 'split', key: 'split' },
-          h('div', { class: 'stack' }, t.capabilities?.iotEdge && edge && h('div', { class: 'stack', key: 'edge' }, edge()), plots.draw(), twin.draw(), asks.commands()),
+          h('div', { class: 'stack' }, t.capabilities?.iotEdge && edge && h('div', { class: 'stack', key: 'edge' }, edge()), plots.draw(), plots.corrections(), twin.draw(), periods?.(), asks.commands()),
           h('div', { class: 'stack' }, alarms(), !hub.value.status?.edge && values?.node, ctx.gone === null && actors?.(), offer?.(), may('invoke_method') && asks.methods(), who.refusals(), story.happenings(), who.facts(), certificate?.())),
       ],
     ];

@@ -13,7 +13,6 @@ import { may, seesHub } from '../base/rights.js';
 import { pause, view } from '../base/state.js';
 import { resultChart } from './result-chart.js';
 import { NONE, choiceOf, fixed, rangeOf, statistics } from './result-choice.js';
-import { readerCode } from './result-code.js';
 import { columnControls, rangeControls, rangeForm, versionsControl } from './result-controls.js';
 import { csvDownload, exportOf } from './result-download.js';
 import { groupList, groupName, palette } from './result-groups.js';
@@ -88,8 +87,18 @@ export async function open(page, place, signal) {
   const chosen = () => choiceOf(query, topic.columns);
   const chart = resultChart({ signal, zoom: (from, to) => change(fixed(from, to), true) });
   const table = resultTable(signal),
-    colour = palette(),
-    code = readerCode({ ...place, id: name }, signal);
+    colour = palette();
+  /** The code that reads the topic, once that panel is loaded. @type {import('../base/nodes.js').Child} */
+  let code = null;
+  import('./result-code.js')
+    .then(
+      (m) => m.readerCode({ ...place, id: name }, signal),
+      (e) => problem(e),
+    )
+    .then((panel) => {
+      code = panel;
+      redraw();
+    });
   const download = csvDownload(name, signal, () => redraw());
   const facts = topicFacts(topic, signal, (latest) => {
     const hadColumns = topic.columns.length > 0;
@@ -219,7 +228,7 @@ export async function open(page, place, signal) {
               ...(newest ? ['--newest'] : []),
             ),
         ),
-      h('div', { class: 'split', key: 'about' }, code, facts),
+      h('div', { class: 'split', key: 'about' }, code ?? h('div', {}), facts),
     ];
   });
 
