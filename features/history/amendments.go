@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/gemello/gemello/actors"
@@ -137,7 +138,7 @@ func adviceOn(p *hub.Parts, c corrections.Change) (list []string) {
 	for i := range all {
 		r := &all[i]
 		events := eventsOf(r, c)
-		if len(events) == 0 || r.Repair != 0 {
+		if len(events) == 0 || r.Repair != 0 || !readsAnyField(r, c.Correction) {
 			continue
 		}
 
@@ -150,4 +151,13 @@ func adviceOn(p *hub.Parts, c corrections.Change) (list []string) {
 		list = append(list, p.Actors.Catalog.BeyondRepair()...)
 	}
 	return list
+}
+
+// readsAnyField reports false if a correction, which may be nil, is only about fields that a pipeline does not read.
+func readsAnyField(r *catalog.Repairable, c *corrections.Correction) bool {
+	reads := func(f corrections.Field) bool {
+		member, _, _ := strings.Cut(f.Name, ".")
+		return r.Plan.ReadsField(f.Name) || r.Plan.ReadsField(member)
+	}
+	return c == nil || len(c.Fields) == 0 || slices.ContainsFunc(c.Fields, reads)
 }

@@ -85,13 +85,16 @@ func newHistoryCorrectCmd(a *cli.App) *cobra.Command {
 func addCorrectionFlags(a *cli.App, cmd *cobra.Command) (*cli.AdminFlags, *amend.Request) {
 	q := &amend.Request{}
 	cmd.Flags().StringVar(&q.Reason, "reason", "", "why the readings are wrong, for the list of corrections and the audit trail")
-	cmd.Flags().StringVar(&q.Module, "module", "", "change only the readings of this module")
+	cmd.Flags().Func("module", "change only the readings of this `module`; with an empty value, only the device's own", func(id string) error {
+		q.Module = &id
+		return nil
+	})
 	cmd.Flags().BoolVar(&q.DryRun, "dry-run", false, "show what would change, and change nothing")
 	return cli.AddAdminFlags(a, cmd), q
 }
 
 func sendCorrection(cmd *cobra.Command, f *cli.AdminFlags, deviceID string, q *amend.Request) error {
-	if err := (device.Ref{Device: deviceID, Module: q.Module}).Valid(); err != nil {
+	if err := device.ValidID(deviceID); err != nil {
 		return config.Usagef("%s: %v", cli.CommandName(cmd), err)
 	}
 

@@ -138,6 +138,7 @@ func TestAnErasureKeepsOnlyTheRowsOfItsWindowsUntilTheOwnerForcesThem(t *testing
 	send("gone", 0, 1000)
 	send("gone", 2, 1000)
 	m.await(tenants, "A,2120")
+	m.await("SELECT DISTINCT $state FROM daily", "final") // a repair that is still due would find the erased readings gone
 	m.Must(t, "history", "delete", "gone")
 
 	send("m1", 1, 1)

@@ -22,7 +22,7 @@ const maxExamples = 5
 
 // Correct voids or corrects readings of a device.
 func (s *Service) Correct(ctx context.Context, deviceID string, q *Request, by device.Audit) (*Result, error) {
-	if err := cmp.Or(device.Ref{Device: deviceID, Module: q.Module}.Valid(), s.Ready()); err != nil {
+	if err := cmp.Or(device.Ref{Device: deviceID, Module: moduleOf(q.Module)}.Valid(), s.Ready()); err != nil {
 		return nil, err
 	}
 
@@ -125,7 +125,7 @@ func (s *Service) find(ctx context.Context, deviceID string, c *corrections.Choo
 	f := &findings{hasField: make([]bool, len(c.Fields))}
 
 	err := s.eachRow(ctx, deviceID, past.MeasuredFilter(c.Times.Millis()), func(row *history.Row) error {
-		if c.Module != "" && c.Module != string(row.Module) {
+		if !c.IsOfSender(row) {
 			return nil
 		}
 

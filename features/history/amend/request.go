@@ -28,9 +28,10 @@ type Request struct {
 	At     pastsql.TimeText           `json:"at,omitempty"`
 	Values map[string]json.RawMessage `json:"values,omitempty"`
 
-	Module string `json:"module,omitempty"`
-	Reason string `json:"reason,omitempty"`
-	DryRun bool   `json:"dryRun,omitempty"`
+	// Module is nil for the device and its modules, and empty for the device alone.
+	Module *string `json:"module,omitempty"`
+	Reason string  `json:"reason,omitempty"`
+	DryRun bool    `json:"dryRun,omitempty"`
 }
 
 // chooser returns the chooser for a request.
@@ -99,4 +100,11 @@ func precisionOf(text string) time.Duration {
 		return time.Minute
 	}
 	return time.Second
+}
+
+func moduleOf(module *string) string {
+	if module == nil {
+		return ""
+	}
+	return *module
 }

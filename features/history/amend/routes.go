@@ -62,7 +62,7 @@ type Example struct {
 
 func listed(deviceID string, c *corrections.Correction) *Listed {
 	l := &Listed{
-		ID: c.ID, DeviceID: deviceID, Module: c.Module, Action: actionVoid,
+		ID: c.ID, DeviceID: deviceID, Module: moduleOf(c.Module), Action: actionVoid,
 		From: timeOf(c.Measured.From), To: timeOf(c.Measured.To - 1), Readings: c.Readings,
 		Time: timeOf(c.Time), By: c.By, Reason: c.Reason,
 	}

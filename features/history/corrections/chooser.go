@@ -37,7 +37,7 @@ type Chooser struct {
 
 // Add takes the next row of the device, in the order of arrival.
 func (c *Chooser) Add(row *history.Row) error {
-	if c.Module != "" && c.Module != string(row.Module) {
+	if !c.IsOfSender(row) {
 		return nil
 	}
 

@@ -19,8 +19,8 @@ type Correction struct {
 	By     string `json:"by,omitempty"`
 	Reason string `json:"reason,omitempty"`
 
-	// Module, unless it is empty, limits the correction to the messages of that module.
-	Module string `json:"module,omitempty"`
+	// Module, unless it is nil, limits the correction to the messages of that module, or of the device itself.
+	Module *string `json:"module,omitempty"`
 	// Fields is empty if whole readings are voided.
 	Fields []Field `json:"fields,omitempty"`
 	// Others are the other members of the chosen readings, if each of those has all of Fields: see [Correction.renamed].
@@ -80,8 +80,12 @@ func (c *Correction) Has(row *history.Row) bool {
 		return false
 	}
 
-	isOfSender := c.Module == "" || c.Module == string(row.Module)
-	return isOfSender && slices.ContainsFunc(c.Runs, func(r Run) bool { return r.has(row) })
+	return c.IsOfSender(row) && slices.ContainsFunc(c.Runs, func(r Run) bool { return r.has(row) })
+}
+
+// IsOfSender reports whether a row of the device is from a sender that the correction concerns.
+func (c *Correction) IsOfSender(row *history.Row) bool {
+	return c.Module == nil || *c.Module == string(row.Module)
 }
 
 // List has the corrections of one device, oldest first.

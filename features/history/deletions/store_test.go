@@ -56,7 +56,7 @@ func TestStampsGrowAlsoIfTheClockGoesBackAndDeletionsAreDropped(t *testing.T) {
 		t.Errorf("the set %v hides the wrong rows", first)
 	}
 	add("a", 700)
-	if left := load(s.Drop(t.Context(), first.After(0))).After(0); len(left) != 1 || left[0] != (Deletion{"a", 1000, 1003}) {
+	if left := load(s.Drop(t.Context(), first.After(0))).After(0); len(left) != 1 || left[0] != (Deletion{Device: "a", Through: 1000, Stamp: 1003}) {
 		t.Errorf("after a repeated deletion, %v are left", left)
 	}
 	if set := load(s.Drop(t.Context(), load(nil).After(0))); set.Stamp() != 1003 {
