@@ -1021,7 +1021,7 @@ export interface components {
             at?: string;
             /** @description The right values, by the names of their fields. A value cannot be null. */
             values?: JSONObject;
-            /** @description Change only the readings of this module. The default is the readings of the device and all its modules. */
+            /** @description Change only the readings of this module. An empty value stands for the device itself. The default is the device and all its modules. */
             module?: string;
             /** @description At most 500 bytes, for the list of corrections and the audit trail. */
             reason?: string;

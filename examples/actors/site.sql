@@ -1,8 +1,8 @@
 -- An action sends the rows to the devices: gemello sink apply shedding --topic shedding --action twin
 WITH loads AS (
-  SELECT deviceId, power, $twin.tags.site AS site, $twin.tags.priority AS priority
+  SELECT deviceId, power, $tags.site AS site, $tags.priority AS priority
   FROM devices
-  WHERE $twin.tags.site IS NOT NULL
+  WHERE $tags.site IS NOT NULL
 )
 SELECT deviceId, enabled AS [desired.enabled]
 INTO shedding

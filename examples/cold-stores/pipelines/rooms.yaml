@@ -2,10 +2,10 @@
 delay: 1m
 repair: 3d
 query: |
-  SELECT deviceId, $twin.tags.site AS site, System.Timestamp() AS windowEnd,
+  SELECT deviceId, $tags.site AS site, System.Timestamp() AS windowEnd,
          COUNT(temperature) AS readings, MAX(temperature) AS warmest,
          TIME_WHEN(temperature > 6) AS secondsWarm
   INTO rooms
   FROM devices TIMESTAMP BY $time DEDUPLICATE BY deviceId, $time WITHIN Duration(hour, 1)
-  WHERE $twin.tags.kind = 'probe'
-  GROUP BY deviceId, $twin.tags.site, TumblingWindow(hour, 1) HOLD Duration(minute, 30)
+  WHERE $tags.kind = 'probe'
+  GROUP BY deviceId, $tags.site, TumblingWindow(hour, 1) HOLD Duration(minute, 30)

@@ -2,8 +2,8 @@
 delay: 1m
 repair: 7d
 query: |
-  SELECT deviceId, $twin.tags.line AS line, System.Timestamp() AS windowEnd, ROUND(SUM(kWh), 3) AS kWh
+  SELECT deviceId, $tags.line AS line, System.Timestamp() AS windowEnd, ROUND(SUM(kWh), 3) AS kWh
   INTO energy
   FROM devices TIMESTAMP BY $time DEDUPLICATE BY deviceId, $time WITHIN Duration(hour, 1)
   WHERE kWh IS NOT NULL
-  GROUP BY deviceId, $twin.tags.line, TumblingWindow(hour, 1)
+  GROUP BY deviceId, $tags.line, TumblingWindow(hour, 1)

@@ -3,7 +3,7 @@ delay: 10s
 repair: 14d
 # A step of more than 500 kWh is a glitch or a replaced meter.
 query: |
-  SELECT deviceId, System.Timestamp() AS windowEnd, LASTVALUE($twin.tags.district) AS district,
+  SELECT deviceId, System.Timestamp() AS windowEnd, LASTVALUE($tags.district) AS district,
          COUNT(energy) AS readings, INCREASE(energy, 500) AS kWh
   INTO daily
   FROM devices TIMESTAMP BY $time
