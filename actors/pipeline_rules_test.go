@@ -61,7 +61,7 @@ func TestAPipelineKeepsItsRulesUntilItIsUpgraded(t *testing.T) {
 	h, d := upgradedHub(t, settings.Entry{Key: settings.Rules})
 	defer h.stop()
 	h.store(change.How{}, d)
-	h.wantSetting(settings.Rules, `{"version":6,"kept":1}`)
+	h.wantSetting(settings.Rules, `{"version":7,"kept":1}`)
 	h.wantSetting(settings.Pipeline+"p", storedBefore)
 	h.produce("tele", map[string]any{"deviceId": "d", "v": 1})
 	h.wantRules("after the same apply", windows.Rules1, true)
@@ -70,9 +70,9 @@ func TestAPipelineKeepsItsRulesUntilItIsUpgraded(t *testing.T) {
 		t.Fatal(err)
 	}
 	h.store(change.How{}, d)
-	h.wantSetting(settings.Pipeline+"p", strings.TrimSuffix(storedBefore, "}")+`,"rules":6}`)
+	h.wantSetting(settings.Pipeline+"p", strings.TrimSuffix(storedBefore, "}")+`,"rules":7}`)
 	h.produce("tele", map[string]any{"deviceId": "d", "v": 2})
-	h.wantRules("after the switch", windows.Rules6, false)
+	h.wantRules("after the switch", windows.Rules7, false)
 	var got []string
 	for _, row := range h.rows("o", 2) {
 		got = append(got, fmt.Sprint(row["v"]))
@@ -136,5 +136,5 @@ func TestOnlyAChangedQueryGetsTheNewRules(t *testing.T) {
 	h.wantRules("with a comment and another setting", windows.Rules3, false)
 	d.Query += "WHERE v > 0"
 	h.store(change.How{}, d)
-	h.wantRules("with another query", windows.Rules6, false)
+	h.wantRules("with another query", windows.Rules7, false)
 }

@@ -60,7 +60,7 @@ func TestWrongTwinColumnsAreRefused(t *testing.T) {
 
 func TestPayloadFieldsNamedLikeTheTwinGetAHint(t *testing.T) {
 	for text, want := range map[string]string{
-		`SELECT COUNT(*) FROM devices GROUP BY tags.site, TumblingWindow(minute, 1)`: "write $twin.tags.site",
+		`SELECT COUNT(*) FROM devices GROUP BY tags.site, TumblingWindow(minute, 1)`: "write $tags.site",
 		`SELECT t FROM devices WHERE t > properties.desired.limit`:                   "write $twin.properties.desired.limit",
 		`SELECT payload.tags.site, tags, properties.color FROM devices`:              "",
 		`SELECT tags.site FROM readings`:                                             "",

@@ -18,7 +18,6 @@ import (
 	"github.com/gemello/gemello/features/devicetypes/intake"
 	"github.com/gemello/gemello/features/devicetypes/reread"
 	"github.com/gemello/gemello/features/devicetypes/typeapi"
-	"github.com/gemello/gemello/features/history/deletions"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/groups"
 	"github.com/gemello/gemello/internal/pause"
@@ -81,7 +80,7 @@ func open(p *hub.Parts, exports *Exports) (*hub.Hooks, error) {
 		Calls:      r.calls(),
 		TagReaders: []groups.Source{groups.FromSettings(shared, catalog.Prefix, "types", "the device type", (*catalog.Stored).Tags)},
 		Health:     func() []api.Component { return health(types.Current()) },
-		Run:        func(ctx context.Context) { follow(ctx, types, in, p.Actors) },
+		Run:        func(ctx context.Context) { follow(ctx, types, in, p) },
 		Close: func() {
 			p.Actors.SetDrivers(nil)
 			in.Close()
@@ -91,20 +90,20 @@ func open(p *hub.Parts, exports *Exports) (*hub.Hooks, error) {
 }
 
 // follow passes on the changes of types, and the deletions from the history, until ctx ends.
-func follow(ctx context.Context, types *catalog.Catalog, in *intake.Intake, node *actors.Node) {
+func follow(ctx context.Context, types *catalog.Catalog, in *intake.Intake, p *hub.Parts) {
 	known := types.Current()
-	deleted, forgotten := deletions.NewStore(node.SharedSettings()), int64(0)
+	var forgotten int64
 
 	types.Follow(ctx, func(s *catalog.Set) {
-		set, _ := deleted.Known() // queries report the error
-		for _, d := range set.After(forgotten) {
-			in.Forget(d.Device)
-			forgotten = d.Stamp
+		var erased []string
+		erased, forgotten = p.Rewriter.Erased(forgotten)
+		for _, id := range erased {
+			in.Forget(id)
 		}
 
 		in.TypesChanged(s)
 		if len(s.Limits)+len(known.Limits) > 0 && !slices.Equal(s.Entries, known.Entries) {
-			node.LimitsChanged()
+			p.Actors.LimitsChanged()
 		}
 		known = s
 	})

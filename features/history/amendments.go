@@ -161,3 +161,12 @@ func readsAnyField(r *catalog.Repairable, c *corrections.Correction) bool {
 	}
 	return c == nil || len(c.Fields) == 0 || slices.ContainsFunc(c.Fields, reads)
 }
+
+// Erased implements [pastsql.Rewriter].
+func (w *rewriter) Erased(stamp int64) (devices []string, _ int64) {
+	set, _ := w.deletions.Known() // queries report the error
+	for _, d := range set.After(stamp) {
+		devices, stamp = append(devices, d.Device), d.Stamp
+	}
+	return devices, stamp
+}

@@ -66,7 +66,7 @@ func open(p *hub.Parts, exports *Exports, needs Needs, adapt func(*recorder.Opti
 	}
 	reason := whyOff(p)
 	registry := topics.NewRegistry(p.Actors.SharedSettings(), p.Log, p.Config.Hub, reason)
-	rewriting := &rewriter{p: p, corrections: corrections.NewStore(p.Actors.SharedSettings())}
+	rewriting := &rewriter{p: p, deletions: deletions.NewStore(p.Actors.SharedSettings()), corrections: corrections.NewStore(p.Actors.SharedSettings())}
 	hooks := &hub.Hooks{Histories: registry, Rewriter: rewriting}
 	var state statusapi.History = off(reason)
 	reading := reader.Options{
@@ -74,7 +74,7 @@ func open(p *hub.Parts, exports *Exports, needs Needs, adapt func(*recorder.Opti
 		Setback: func() windows.Span { return setback.Lost(p.Actors.SharedSettings()) }, Overlay: rewriting.correct,
 		Corrections: rewriting.corrections.Known,
 	}
-	edit := editor{p: p, deleted: deletions.NewStore(p.Actors.SharedSettings()), whyOff: reason}
+	edit := editor{p: p, deleted: rewriting.deletions, whyOff: reason}
 	location := ""
 	if reason == "" {
 		k, err := openKeeper(p, needs, registry, edit.deleted, rewriting, scratch, adapt)

@@ -25,6 +25,7 @@ type rewriter struct {
 	rewrite.Rewriter
 	p *hub.Parts
 
+	deletions   *deletions.Store
 	corrections *corrections.Store
 	amendments  *amend.Service
 	// Attach sets these fields before the node runs.

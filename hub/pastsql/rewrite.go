@@ -19,6 +19,8 @@ type Rewriter interface {
 	// Corrected returns the readings of a row under the owner's corrections, which a rewrite must keep. The row may
 	// have a driver's readings, or corrected ones.
 	Corrected(row *history.Row) ([]byte, error)
+	// Erased returns the devices whose history has been deleted since a stamp, and the stamp for the next call.
+	Erased(stamp int64) (devices []string, next int64)
 	// RepairAdvice names the commands for the pipelines that do not follow by themselves. changed is the union
 	// of [Piece.Changed].
 	RepairAdvice(changed windows.Span) []string

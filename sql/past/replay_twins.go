@@ -124,7 +124,8 @@ func (w *worker) findTwin(at windows.Tick) (seen seenTwin, err error) {
 		return seen, err
 	}
 
-	if seen.tags = sender.standIn(request, w.replayed.recorded, r.tagNames); seen.tags != nil {
+	seen.tags = sender.standIn(request, w.replayed.recorded, r.tagNames)
+	if seen.tags != nil {
 		err = nil
 	}
 	return seen, err

@@ -34,7 +34,7 @@ var texts = map[Code]string{
 	LostWithTopic:    "the hub was restored, or the topic was created again",
 	LostToRestore:    "a restore has lost messages of that time",
 	LostToSetback:    "the log was set back",
-	LostToDeletion:   "the rows may have counted a device whose history was deleted",
+	LostToDeletion:   "the history of a device was deleted",
 	NeedsRefill:      "the source{ subject} lacks rows of that time",
 
 	FormerField:     "readings that cannot be reread have the former field{ subject}",

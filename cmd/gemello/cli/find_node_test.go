@@ -31,6 +31,7 @@ var changingCommands = []string{
 	"mqtt clear", "mqtt disconnect", "mqtt publish",
 	"mqtt allow", "mqtt revoke", "mqtt sensors apply", "mqtt sensors assign", "mqtt sensors delete", "mqtt sensors unassign",
 	"device set", "device withdraw", "history delete", "history import", "history imports undo", "sql cancel", "type apply", "type delete", "type reread",
+	"history correct", "history corrections undo", "history void",
 	"login", "logout", "schema-registry apply", "schema-registry delete",
 	"user create", "user delete", "user rotate", "user sign-out", "user update",
 }

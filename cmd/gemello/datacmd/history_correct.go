@@ -26,8 +26,9 @@ const correctionFollows = "Queries, charts, latest values and pipelines with the
 func newHistoryVoidCmd(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "void DEVICE", Short: "Remove wrong readings of a device from queries and results", Args: cobra.ExactArgs(1),
-		Long:    "Void the readings that a device has measured in a range, or some of their fields. Readings that arrive later are not affected.\n\n" + correctionFollows,
-		Example: "gemello history void meter-7 --from 2026-12-03T10:00Z --to 2026-12-03T11:00Z --field energy",
+		Long: "Void the readings that a device has measured in a range, or some of their fields. Readings that arrive later are not affected.\n\n" + correctionFollows,
+		Example: "gemello history void meter-7 --from 2026-12-03T10:00Z --to 2026-12-03T11:00Z\n" +
+			"gemello history void meter-7 --from -2h --to now --field energy",
 	}
 
 	f, q := addCorrectionFlags(a, cmd)

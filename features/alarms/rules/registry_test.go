@@ -96,7 +96,7 @@ func TestTheBytesOfAStoredRule(t *testing.T) {
 	g := newRig(t)
 	g.apply(alarm.Rule{Name: "too-hot", When: "temperature > 30", For: "300s", Severity: alarm.Major, Notify: []string{"ops"}}, Created)
 	const want = `{"version":1,"name":"too-hot","when":"temperature \u003e 30","for":"5m","severity":"major","notify":["ops"],` +
-		`"created":"2026-01-02T03:04:05Z","applied":"2026-01-02T03:04:05Z","start":[7,0],"sqlRules":6}`
+		`"created":"2026-01-02T03:04:05Z","applied":"2026-01-02T03:04:05Z","start":[7,0],"sqlRules":7}`
 	if got := string(g.values["alarm-rule/too-hot"]); got != want {
 		t.Errorf("stored %s\nwant   %s", got, want)
 	}

@@ -14,7 +14,6 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/latest"
 	"github.com/gemello/gemello/features/devicetypes/catalog"
-	"github.com/gemello/gemello/features/history/corrections"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/fanout"
 	"github.com/gemello/gemello/internal/pause"
@@ -337,10 +336,10 @@ func (a *attempt) noteLatest(row *history.Row, result device.Readings, replaced 
 	}
 	if replaced {
 		c.Generation = a.from.generation // without a generation, the correction is not sent
-		merge(&c.Wrong, corrections.AsLatest(row, row.Readings))
+		merge(&c.Wrong, pastsql.AsLatest(row, row.Readings))
 		merge(&c.Right, result)
 	} else {
-		merge(&c.Right, corrections.AsLatest(row, row.Readings))
+		merge(&c.Right, pastsql.AsLatest(row, row.Readings))
 	}
 }
 

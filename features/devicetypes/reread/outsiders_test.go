@@ -2,13 +2,12 @@ package reread
 
 import (
 	"fmt"
+	"github.com/gemello/gemello/windows"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/features/history/corrections"
-	"github.com/gemello/gemello/windows"
 )
 
 // newNamingRig returns a rig whose readings name their type.
@@ -85,11 +84,7 @@ func TestARereadKeepsCorrections(t *testing.T) {
 	r := newNamingRig(t)
 	r.apply(number, "{select: {t: raw}}")
 	r.send("a", `{"raw":100}`)
-	wrong := r.send("a", `{"raw":9000}`)
-
-	void := corrections.Chooser{Times: windows.WholeMillisecond(wrong.Time)}
-	r.must(void.Add(wrong))
-	r.corrections = corrections.List{void.Correction}
+	r.voided = r.send("a", `{"raw":9000}`).Time
 	r.latest["a"] = nil
 
 	r.apply(number, tenths)

@@ -19,7 +19,6 @@ import (
 	"github.com/gemello/gemello/device/latest"
 	"github.com/gemello/gemello/features/devicetypes/catalog"
 	"github.com/gemello/gemello/features/devicetypes/typefile"
-	"github.com/gemello/gemello/features/history/corrections"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/persistence/history/historytest"
@@ -52,8 +51,8 @@ type rig struct {
 	slow         bool     // surveys run out of time
 	inFiles      bool
 	remains      map[string][]byte
-	corrections  corrections.List // of the device a
-	skew         int64            // of the log's timestamps against the node's clock
+	voided       int64 // the arrival time of a voided message, or 0
+	skew         int64 // of the log's timestamps against the node's clock
 
 	mu     sync.Mutex // guards latest
 	latest map[string]latest.Values
@@ -280,4 +279,12 @@ func (r *rig) Remains(_ context.Context, ref device.Ref) ([]byte, error) {
 	return r.remains[ref.Device], nil
 }
 
-func (r *rig) Corrected(row *history.Row) ([]byte, error) { return r.corrections.Apply(row), nil }
+func (r *rig) Corrected(row *history.Row) ([]byte, error) {
+	original := device.Readings(row.Readings).Original()
+	if row.Time == r.voided {
+		return device.Readings(nil).CorrectedFrom(original), nil
+	}
+	return original, nil
+}
+
+func (r *rig) Erased(stamp int64) ([]string, int64) { return nil, stamp }

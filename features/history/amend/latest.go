@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/latest"
 	"github.com/gemello/gemello/features/history/corrections"
+	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql/jsontext"
 )
@@ -53,7 +54,7 @@ func (s *Service) correctLatest(ctx context.Context, deviceID string, c *correct
 
 // mergeRow merges some readings of a row as the device's partition would have.
 func mergeRow(m *latest.Merger, values latest.Values, row *history.Row, readings device.Readings) latest.Values {
-	if merged, changed := m.MergeReadings(values, 1, corrections.AsLatest(row, readings), row.Time); changed {
+	if merged, changed := m.MergeReadings(values, 1, pastsql.AsLatest(row, readings), row.Time); changed {
 		return append(values[:0], merged...)
 	}
 	return values

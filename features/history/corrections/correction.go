@@ -8,8 +8,8 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/history/measured"
+	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/sql/payload"
 )
 
 // Correction voids some readings of one device, or gives them other values. Times are Unix milliseconds.
@@ -163,18 +163,7 @@ func Uncorrected(row *history.Row) device.Readings {
 	if at == row.Time {
 		at = 0
 	}
-
-	var decoder payload.Decoder
-	decoder.Reset(row.Body)
-	batch, _ := decoder.Decode(&payload.Format{}) // a body that is not JSON has no readings
-
-	for i := range batch.Events {
-		var object bytes.Buffer
-		if json.Compact(&object, batch.Events[i].JSON) == nil && bytes.HasPrefix(object.Bytes(), []byte("{")) {
-			all = all.Append(at, object.Bytes())
-		}
-	}
-	return all
+	return pastsql.BodyReadings(row.Body, at)
 }
 
 func (m *message) apply(c *Correction, row *history.Row) {
@@ -242,23 +231,6 @@ func (m *message) encode() (all device.Readings) {
 		if !l.voided {
 			all = all.AppendReading(l.Reading)
 		}
-	}
-	return all
-}
-
-// AsLatest returns some readings of a row as the latest values see them. Without a driver, those go by the arrival.
-func AsLatest(row *history.Row, readings device.Readings) device.Readings {
-	if len(readings.Original()) > 0 {
-		return readings
-	}
-
-	if len(readings) == 0 {
-		readings = Uncorrected(&history.Row{Body: row.Body})
-	}
-
-	all := device.Readings(nil)
-	for r := range readings.All() {
-		all = all.Append(0, r.JSON)
 	}
 	return all
 }

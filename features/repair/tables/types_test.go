@@ -53,7 +53,7 @@ func TestAcceptedReadingsAwaitNoRereadUntilTheirDriverChangesAgain(t *testing.T)
 	see(t, table, staleMeter(1, 2), 0)
 	expect(t, table.Entries, accepted)
 	see(t, table, staleMeter(3), 0)
-	expect(t, table.Entries, "a 81-82 outdated needs-reread", accepted)
+	expect(t, table.Entries, "a 81-82 outdated driver-changed accepted", "a 81-82 outdated needs-reread")
 }
 
 func TestAChangedDriverOutdatesTheWindowsWhoseReadingsHaveExpired(t *testing.T) {
