@@ -63,6 +63,10 @@ func auditOf(r *TopicRecord) (l auditLine, ok bool) {
 		}
 	}
 	switch l.Kind {
+	case device.KindTwin:
+		if dates := datesOf(r); !dates.Since.IsZero() {
+			l.Detail = rest.Marshal(dates)
+		}
 	case device.KindSetting:
 		if json.Valid(r.Value) {
 			l.Detail = slices.Clone(r.Value)
@@ -140,7 +144,21 @@ func (a *Admin) auditRequest(c *rest.Call) (r auditRequest, err error) {
 }
 
 func (r *auditRequest) wants(l *auditLine) bool {
-	return (r.device == "" || l.Object == r.device && l.Kind != device.KindSetting) && matchesActor(l.Actor, r.actor) && !l.Time.Before(r.since)
+	isOfDevice := r.device == "" || l.device() == r.device
+	return isOfDevice && matchesActor(l.Actor, r.actor) && !l.Time.Before(r.since)
+}
+
+// device returns the ID of the device that a line is about. Of the settings, only the edits of a history have one.
+func (l *auditLine) device() string {
+	if l.Kind != device.KindSetting {
+		return l.Object
+	}
+
+	parts := strings.Split(l.Object, "/")
+	if len(parts) > 1 && (parts[0] == "history-corrected" || parts[0] == "history-deleted") {
+		return parts[1]
+	}
+	return ""
 }
 
 // next is the last line of a page that is not the last: how to ask for the next.

@@ -186,7 +186,9 @@ func (s *importer) importPut(ctx context.Context, r *importRecord, match string,
 		return err, nil
 	}
 	if len(r.Tags) > 0 || r.Properties != nil && len(r.Properties.Desired) > 0 {
-		twin = s.importTwin(ctx, r, "*", a)
+		change := r.twinChange("*", a)
+		change.Initial = match == ""
+		_, twin = s.hub.PatchTwin(ctx, change)
 	}
 	return nil, twin
 }

@@ -140,6 +140,7 @@ var (
 	headersInGroup = []string{
 		device.HeaderKind, device.HeaderModule, device.HeaderBag, device.HeaderAuth, device.HeaderGeneration, device.HeaderModel, device.HeaderClock,
 		device.HeaderMessageID, device.HeaderTopic, device.HeaderOutcome, device.HeaderReplace, device.HeaderReadings,
+		device.HeaderSince, device.HeaderUntil,
 	}
 )
 

@@ -39,12 +39,14 @@ type twinStepJSON struct {
 	Version         int64           `json:"version,omitempty"`
 	DesiredVersion  int64           `json:"desiredVersion,omitempty"`
 	ReportedVersion int64           `json:"reportedVersion,omitempty"`
+	tagDates
 }
 
 func stepLine(s *device.TwinStep) []byte {
 	out := twinStepJSON{
 		Time: s.Time, Partition: s.Partition, Offset: s.Offset, Kind: s.Kind,
 		Actor: s.Audit.Actor, Credential: s.Audit.Credential, Address: s.Audit.Address, RequestID: s.Audit.RequestID,
+		tagDates: tagDates{s.Since.UTC(), s.Until.UTC()},
 	}
 	if json.Valid(s.Body) {
 		out.Change = s.Body

@@ -40,6 +40,7 @@ const (
 	HeaderEdge       = "edge"        // identity records: "true" gives a new edge device its modules
 	HeaderSince      = "since"       // twin records: see TwinChange.Since, in Unix milliseconds
 	HeaderUntil      = "until"       // twin records: see TwinChange.Until, likewise
+	HeaderInitial    = "initial"     // twin records: "true" for TwinChange.Initial
 	HeaderTagHistory = "tag-history" // records that can change or delete tags: all nodes can read a history of tags
 	HeaderReplace    = "replace"     // twin records: "true" makes tags and desired exactly the body
 	HeaderSource     = "source"      // actions: the sink, topic and partition of the row

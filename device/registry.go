@@ -67,6 +67,8 @@ type TwinChange struct {
 	// Since, unless it is zero, is the time from which the tags of the patch hold. With Until, they hold only
 	// before that time, and the present tags stay.
 	Since, Until time.Time
+	// Initial says that the patch completes the creation of the device. Its first tags then hold for all earlier times.
+	Initial bool
 	// KeepsHistory starts the history of the tags, which earlier releases cannot read. Created is when the
 	// twin's owner was created. The devices core sets both.
 	KeepsHistory bool
@@ -108,8 +110,10 @@ type TwinStep struct {
 	Kind      string
 	Audit     Audit
 	Body      []byte // of the change; empty for identities, whose keys are sealed
-	Refused   error
-	Document  *Document
+	// Since and Until are those of a backdated [TwinChange].
+	Since, Until time.Time
+	Refused      error
+	Document     *Document
 }
 
 // Statistics counts the devices of a hub.

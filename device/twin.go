@@ -152,7 +152,8 @@ func (t *Twin) Apply(c *TwinChange, at time.Time) (DesiredChange, error) {
 	}
 
 	change, err := apply(t, p, at)
-	keepsHistory := c.KeepsHistory || t.history != ""
+	isInitial := c.Initial && before.Untouched()
+	keepsHistory := !isInitial && (c.KeepsHistory || t.history != "")
 	if err == nil && keepsHistory && t.Tags.Version != before.Tags.Version {
 		t.noteTags(&before, c.Created, at)
 	}

@@ -107,6 +107,7 @@ func followRecord(h *devices.History, p int32, rec *eventlog.Record) (*device.Tw
 		}
 	}
 	s.Audit = devices.AuditOf(&r)
+	s.Since, s.Until = devices.DatesOf(&r)
 	var err error
 	if s.Kind == device.KindRestored {
 		err = h.Restore(rec.Value)

@@ -96,6 +96,14 @@ func marksOfChange(r *catalog.Repairable, c corrections.Change) []marks.Mark {
 		spans = append(spans, recorder.DeviceSpan{Device: c.Device, Span: events})
 	}
 
+	// If only the query knows the event times, they may be older than the setting repair although the reading is not.
+	if chosen := c.Correction; chosen != nil && r.OwnTime {
+		first := windows.TickOfMillis(min(chosen.Arrived.From, chosen.Measured.From))
+		if first >= windows.TickOfMillis(c.Time)-r.Repair {
+			exact.Repair += max(r.Repair, r.Late)
+		}
+	}
+
 	list := marksOf(&exact, c.Time, spans)
 	for i := range list {
 		if list[i].Cause != "" {

@@ -66,7 +66,10 @@ func (e editor) Delete(ctx context.Context, id string, by device.Audit) (editapi
 	if err != nil {
 		return editapi.Deleted{}, err
 	}
-	if err := e.deleted.Add(ctx, id, at.UnixMilli(), e.timesOf(ctx, id, at), by); err != nil {
+
+	times := e.timesOf(ctx, id, at)
+	hadMessages := times != nil && !times.IsEmpty()
+	if err := e.deleted.Add(ctx, id, at.UnixMilli(), times, by); err != nil {
 		return editapi.Deleted{}, fmt.Errorf("the latest values of device %s were deleted, but its history may still be visible; repeat the deletion: %w", id, err)
 	}
 
@@ -77,7 +80,7 @@ func (e editor) Delete(ctx context.Context, id string, by device.Audit) (editapi
 	if err != nil {
 		return editapi.Deleted{}, fmt.Errorf("the history of device %s was deleted, but its corrections or examples may be left; repeat the deletion: %w", id, err)
 	}
-	return editapi.Deleted{DeviceID: id, Through: at.UTC(), Registered: registered}, nil
+	return editapi.Deleted{DeviceID: id, Through: at.UTC(), Registered: registered, HadMessages: hadMessages}, nil
 }
 
 // timesOf returns the times of the rows that a deletion is about to hide, or nil if they cannot be read in time.

@@ -15,7 +15,8 @@ type Types interface {
 	// the row's time, with the present type and twin of its sender. Its result is valid until its next call.
 	NewReader(ctx context.Context) (func(*history.Row) (Typed, error), error)
 	// Fit returns a field of the type that has read a row, and a JSON value in the form of that field. The name is
-	// empty if the row has no such type or field. The error says why the value does not fit.
+	// empty if the row has no such type or field. The error says why the value does not fit, or that the name is
+	// only an input of the type's fields. The value may be nil.
 	Fit(ctx context.Context, row *history.Row, field string, value []byte) (name string, fitted []byte, _ error)
 	// Forget deletes the examples and twin values that rereads have kept of a device whose history is deleted.
 	Forget(ctx context.Context, deviceID string) error

@@ -39,7 +39,10 @@ func (d *Core) forget(r *partition.Record) error {
 		}
 	}
 
-	if _, err := d.dropRemains(nameRemains+id+"/", func([]byte) bool { return true }); err != nil {
+	// The device's own name is the prefix of its modules' names, and a scan begins after its prefix.
+	own := remainsName(device.Ref{Device: id})
+	d.values.put(own, nil)
+	if _, err := d.dropRemains(own, func([]byte) bool { return true }); err != nil {
 		return err
 	}
 	d.reply(r, reply)

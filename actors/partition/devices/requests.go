@@ -66,6 +66,9 @@ func TwinHeaders(c *device.TwinChange) []partition.Header {
 	if c.Replace {
 		h = append(h, text(device.HeaderReplace, "true"))
 	}
+	if c.Initial {
+		h = append(h, text(device.HeaderInitial, "true"))
+	}
 	if !c.Since.IsZero() {
 		h = append(h, number(device.HeaderSince, c.Since.UnixMilli()))
 	}
@@ -77,11 +80,17 @@ func TwinHeaders(c *device.TwinChange) []partition.Header {
 
 func twinChangeOf(r *partition.Record) device.TwinChange {
 	ref := refOf(r)
+	since, until := DatesOf(r)
 	return device.TwinChange{
 		DeviceID: ref.Device, ModuleID: ref.Module, Body: r.Value,
 		IfMatch: string(r.Header(device.HeaderIfMatch)), Replace: string(r.Header(device.HeaderReplace)) == "true",
-		Since: timeOf(r, device.HeaderSince), Until: timeOf(r, device.HeaderUntil),
+		Since: since, Until: until, Initial: string(r.Header(device.HeaderInitial)) == "true",
 	}
+}
+
+// DatesOf returns the period of a backdated change of a twin, or zero times.
+func DatesOf(r *partition.Record) (since, until time.Time) {
+	return timeOf(r, device.HeaderSince), timeOf(r, device.HeaderUntil)
 }
 
 // timeOf returns the time in a header, or the zero time if the header is missing.

@@ -63,33 +63,41 @@ func newHistoryCorrectCmd(a *cli.App) *cobra.Command {
 
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if _, err := pasttime.Parse(string(q.At), time.Now()); err != nil {
-			return config.Usagef("%s: specify the time of the reading with --at, such as 2026-01-02T03:04:05Z", cli.CommandName(cmd))
+			return config.Usagef("%s: --at must be the time of the reading, such as 2026-01-02T03:04:05Z", cli.CommandName(cmd))
 		}
 
-		q.Values = map[string]json.RawMessage{}
-		for _, arg := range args[1:] {
-			name, value, _ := strings.Cut(arg, "=")
-			if name == "" || value == "" || q.Values[name] != nil {
-				return config.Usagef("%s: cannot use %.80q; give each field once, as FIELD=VALUE", cli.CommandName(cmd), arg)
-			}
-
-			q.Values[name] = json.RawMessage(value)
-			if !json.Valid(q.Values[name]) {
-				q.Values[name], _ = json.Marshal(value) // a string always encodes
-			}
+		var err error
+		q.Values, err = parseFieldValues(cmd, args[1:])
+		if err != nil {
+			return err
 		}
 		return sendCorrection(cmd, f, args[0], q)
 	}
 	return cmd
 }
 
+// parseFieldValues reads arguments of the form FIELD=VALUE. A value is JSON, or else text.
+func parseFieldValues(cmd *cobra.Command, args []string) (map[string]json.RawMessage, error) {
+	values := map[string]json.RawMessage{}
+	for _, arg := range args {
+		name, value, _ := strings.Cut(arg, "=")
+		if name == "" || value == "" || values[name] != nil {
+			return nil, config.Usagef("%s: cannot use %.80q; give each field once, as FIELD=VALUE", cli.CommandName(cmd), arg)
+		}
+
+		values[name] = json.RawMessage(value)
+		if !json.Valid(values[name]) {
+			values[name], _ = json.Marshal(value) // a string always encodes
+		}
+	}
+	return values, nil
+}
+
 func addCorrectionFlags(a *cli.App, cmd *cobra.Command) (*cli.AdminFlags, *amend.Request) {
 	q := &amend.Request{}
 	cmd.Flags().StringVar(&q.Reason, "reason", "", "why the readings are wrong, for the list of corrections and the audit trail")
-	cmd.Flags().Func("module", "change only the readings of this `module`; with an empty value, only the device's own", func(id string) error {
-		q.Module = &id
-		return nil
-	})
+	cmd.Flags().String("module", "", "change only the readings of this module; with an empty value, only the device's own")
+	cmd.Flags().StringArray("where", nil, "change only the readings that were sent with this value, as FIELD=VALUE; repeat the flag for several fields")
 	cmd.Flags().BoolVar(&q.DryRun, "dry-run", false, "show what would change, and change nothing")
 	return cli.AddAdminFlags(a, cmd), q
 }
@@ -98,6 +106,17 @@ func sendCorrection(cmd *cobra.Command, f *cli.AdminFlags, deviceID string, q *a
 	if err := device.ValidID(deviceID); err != nil {
 		return config.Usagef("%s: %v", cli.CommandName(cmd), err)
 	}
+
+	if module := cmd.Flag("module"); module.Changed {
+		q.Module = new(module.Value.String())
+	}
+
+	conditions, _ := cmd.Flags().GetStringArray("where") // addCorrectionFlags has defined the flag
+	where, err := parseFieldValues(cmd, conditions)
+	if err != nil {
+		return err
+	}
+	q.Where = where
 
 	return callCorrection(cmd, f, http.MethodPost, cli.DevicePath(deviceID)+"/history/corrections", q, func(out *amend.Result) string {
 		readings := plural.Count(out.Readings, "reading") + " of " + deviceID

@@ -154,3 +154,49 @@ func TestAnErasureKeepsOnlyTheRowsOfItsWindowsUntilTheOwnerForcesThem(t *testing
 	send("m1", 0, 4)
 	m.await(tenants, "A,1127")
 }
+
+func TestACorrectionMeansOneReading(t *testing.T) {
+	m := startMeters(t, byTenant)
+	at := m.days[0] + "T12:00:00Z"
+	messages := []string{`[{"n":1},{"n":9000},{"n":3}]`, `{"a":1}`, `{"b":2}`}
+
+	m.Must(t, "device", "create", "plain")
+	for _, body := range messages {
+		m.Expect(t, cli.ExitDone, `{"time":"`+at+`","body":`+body+`}`, "history import - --device plain")
+	}
+
+	correct := "history correct plain --at " + at
+	m.Expect(t, cli.ExitFailed, "", correct+" n=2", "several readings", "--where n=")
+	m.Expect(t, cli.ExitFailed, "", correct+" a=1,5", "write a number")
+	m.Expect(t, cli.ExitFailed, "", correct+" a=5 --module other", "nothing was changed")
+	m.Expect(t, cli.ExitDone, "", correct+" n=2 --where n=9000", "corrected 1 reading")
+	m.Expect(t, cli.ExitDone, "", correct+" a=10 b=20 --module=", "corrected 2 readings")
+	m.want("SELECT SUM(n) AS n, SUM(a) AS a, SUM(b) AS b FROM devices WHERE deviceId = 'plain'", "6,10,20")
+	m.Expect(t, cli.ExitDone, "", "audit --device plain --since start", "history/corrections/")
+}
+
+func TestAnExportCarriesCorrectionsAndTagsOver(t *testing.T) {
+	m := startMeters(t, byTenant)
+	m.Expect(t, cli.ExitDone, "", fmt.Sprintf("history correct m1 --at %sT10:15Z energy=7", m.days[0]))
+	m.Expect(t, cli.ExitDone, "", fmt.Sprintf("history void m1 --from %s --to %s", m.days[1], m.days[2]))
+
+	m.Expect(t, cli.ExitDone, `{"id":"m3","tags":{"kind":"meter","tenant":"C"}}`, "device import")
+	m.Expect(t, cli.ExitDone, m.Must(t, "history", "m1", "--from", "start"), "history import - --raw --device m3")
+	m.await(tenants, "A,97 C,37")
+}
+
+func TestAnErasureReachesTheTagsOfADeletedDevice(t *testing.T) {
+	m := startMeters(t, byTenant)
+	m.Must(t, "twin", "patch", "m1", "--tags", `{"tenant":"Rossi"}`, "--since", m.days[1])
+	m.Expect(t, cli.ExitDone, "", "twin log m1", `"since":"`+m.days[1])
+
+	m.Must(t, "device", "delete", "m1")
+	m.Must(t, "device", "create", "m1")
+	m.Expect(t, cli.ExitDone, "", "twin periods m1", "an earlier device", "Rossi")
+
+	m.Must(t, "device", "delete", "m1")
+	if _, _, stderr := m.Run(t, "", "history", "delete", "m1"); stderr != "" {
+		t.Errorf("the erasure warns: %s", stderr)
+	}
+	m.Expect(t, cli.ExitFailed, "", "twin periods m1", "not found")
+}

@@ -76,7 +76,7 @@ func newHistoryDeleteCmd(a *cli.App) *cobra.Command {
 		call := cli.Call{Method: http.MethodDelete, Path: cli.DevicePath(args[0]) + "/history", Into: &out, JSON: &out}
 		return f.CallAndPrint(call, func() error {
 			fmt.Fprintf(a.Stdout, "deleted the history and the latest values of %s up to %s\n", args[0], out.Through.Format(time.RFC3339))
-			if !out.Registered {
+			if !out.Registered && !out.HadMessages {
 				fmt.Fprintf(a.Stderr, "warning: no device has the ID %s; unless you have deleted that device, check the spelling\n", args[0])
 			}
 			return nil

@@ -127,6 +127,7 @@ func (b *importBatch) add(r *importfile.Reading) error {
 	}
 	out := editapi.Reading{
 		DeviceID: r.Device, Module: r.Module, Time: time.UnixMilli(r.Time).UTC(), Body: r.Raw, Encoding: r.Encoding, Properties: r.Properties,
+		Decoded: r.Decoded,
 	}
 	var fields []definition.Field
 	if t := s.deviceType; t != nil && b.raw {

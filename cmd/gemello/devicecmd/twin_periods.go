@@ -1,6 +1,7 @@
 package devicecmd
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -33,6 +34,10 @@ func addDateFlags(cmd *cobra.Command) *dateFlags {
 func (d *dateFlags) backdating(cmd *cobra.Command, patch json.RawMessage) (*amend.Backdating, error) {
 	if !cmd.Flags().Changed("since") && !cmd.Flags().Changed("until") {
 		return nil, nil
+	}
+
+	if !cmd.Flags().Changed("since") {
+		return nil, config.Usagef("twin patch: --until needs --since; for all earlier times, add --since start")
 	}
 
 	for _, flag := range [...]struct{ name, text string }{{"since", d.since}, {"until", d.until}} {
@@ -86,6 +91,19 @@ func newTwinPeriodsCmd(a *cli.App) *cobra.Command {
 }
 
 func printPeriods(a *cli.App, all *amend.Periods) error {
+	err := printPeriodTable(a, all.Periods)
+	for _, earlier := range all.Earlier {
+		fmt.Fprintf(a.Stdout, "\nan earlier device had this ID, and the readings that were stored before %s have its tags:\n", earlier.Replaced.Format(time.RFC3339))
+		err = cmp.Or(err, printPeriodTable(a, earlier.Periods))
+	}
+
+	for _, note := range all.Notes {
+		fmt.Fprintln(a.Stdout, printable.Text(note))
+	}
+	return err
+}
+
+func printPeriodTable(a *cli.App, periods []amend.Period) error {
 	date := func(t time.Time) string {
 		if t.IsZero() {
 			return "-"
@@ -96,7 +114,7 @@ func printPeriods(a *cli.App, all *amend.Periods) error {
 	w := cli.NewTable(a.Stdout)
 	fmt.Fprintln(w, "TAG\tSINCE\tUNTIL\tVALUE")
 
-	for _, p := range all.Periods {
+	for _, p := range periods {
 		value := string(p.Value)
 		switch {
 		case p.Value == nil:
@@ -106,10 +124,5 @@ func printPeriods(a *cli.App, all *amend.Periods) error {
 		}
 		w.Printf("%s\t%s\t%s\t%s\n", p.Tag, date(p.Since), date(p.Until), value)
 	}
-
-	err := w.Flush()
-	for _, note := range all.Notes {
-		fmt.Fprintln(a.Stdout, printable.Text(note))
-	}
-	return err
+	return w.Flush()
 }

@@ -114,7 +114,7 @@ export function past(ctx, at) {
       if (best !== chosen) choose(best);
     };
     return h('div', {
-      class: 'line', role: 'slider', tabindex: 0, 'aria-label': 'Twin history', 'aria-valuemin': 0, 'aria-valuemax': steps.length, 'aria-valuenow': isFinite(chosen) ? chosen : steps.length, 'aria-valuetext': one ? `${when(one.time)}, ${what(one.kind, one.change)}` : 'now',
+      class: 'line', role: 'slider', tabindex: 0, 'aria-label': 'Twin history', 'aria-valuemin': 0, 'aria-valuemax': steps.length, 'aria-valuenow': isFinite(chosen) ? chosen : steps.length, 'aria-valuetext': one ? `${when(one.time)}, ${what(one.kind, one.change, one.since)}` : 'now',
       pointerdown: (e) => { e.currentTarget.setPointerCapture(e.pointerId); press(e); }, pointermove: press,
       keydown: (e) => {
         const by = /** @type {Record<string, number>} */ ({ ArrowLeft: -1, ArrowDown: -1, ArrowRight: 1, ArrowUp: 1, PageUp: 10, PageDown: -10, Home: -Infinity, End: Infinity })[e.key];
@@ -130,7 +130,7 @@ export function past(ctx, at) {
   const back = () => h('button', { type: 'button', click: () => look('', NaN) }, 'Back to now ', h('kbd', {}, '.'));
   const words = () => {
     const one = steps[chosen];
-    if (one) return [h('span', { class: 'm time' }, when(one.time)), ` ${what(one.kind, one.change)}`, h('small', {}, ` ${who(one)}, ${duration(now() - ms(one.time))} ago `), back()];
+    if (one) return [h('span', { class: 'm time' }, when(one.time)), ` ${what(one.kind, one.change, one.since)}`, h('small', {}, ` ${who(one)}, ${duration(now() - ms(one.time))} ago `), back()];
     if (at) return ['Showing the twin as it was at ', h('span', { class: 'm time' }, when(at)), '. ', back()];
     return steps.length ? `History: ${counted(steps.length + left, 'change')} since ${when(steps[0].time)}${refused.size ? `, and ${counted(refused.size, 'refused request')}` : ''}. Click the timeline to see an earlier version of the twin.` : 'History: the log has no changes of this twin.';
   };

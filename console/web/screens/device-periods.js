@@ -150,6 +150,13 @@ export function periodsPanel(ctx) {
     }
 
     tags = new Map([...all].filter(([, periods]) => periods.length > 1));
+
+    for (const { replaced, periods } of answer.value?.earlier ?? []) {
+      for (const period of periods) {
+        const name = `${period.tag} of the device before ${replaced}`;
+        tags.set(name, [period, ...(tags.get(name) ?? [])]);
+      }
+    }
     error = answer.error;
     ctx.redraw();
   }

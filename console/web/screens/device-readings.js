@@ -21,7 +21,7 @@ const NEWEST = 20;
 /** @typedef {[time: number, value: number]} Point */
 /** @typedef {{ name: string, points: Point[] }} Field the points are sorted by time */
 /** @typedef {{ from: number, to: number }} Span */
-/** @typedef {Pick<import('../api').ChartMessage, 'time' | 'text' | 'encoding'> & { measured?: string }} Message */
+/** @typedef {Pick<import('../api').ChartMessage, 'time' | 'text' | 'encoding' | 'corrected'> & { measured?: string }} Message */
 
 /** Returns the time of measurement of a message without a type: its creation time if that is plausible, and else its arrival. @param {import('../api').Record} record */
 function measuredAt({ timestamp, headers = {} }) {

@@ -181,7 +181,13 @@ export function telemetry(ctx, arrived) {
         'li',
         {},
         time(m.measured ?? m.time),
-        h('code', {}, m.encoding && h('small', {}, 'Binary, as Base64: '), m.text || '(empty)'),
+        h(
+          'code',
+          {},
+          m.corrected && h('small', {}, 'Voided or corrected. Sent as: '),
+          m.encoding && h('small', {}, 'Binary, as Base64: '),
+          m.text || '(empty)',
+        ),
       );
     /** @returns {import('./device-download.js').Selection} */
     const wanted = () => (range.name ? { ...spanOf(range), by: 'measured' } : span);

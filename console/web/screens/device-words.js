@@ -16,10 +16,10 @@ function members(patch, below = []) {
   return all.slice(0, 3).join(', ') + (all.length > 3 ? ` and ${all.length - 3} more` : '');
 }
 
-/** Describes a change of a twin or an identity. @param {string} kind @param {any} change */
-export function what(kind, change) {
+/** Describes a change of a twin or an identity. @param {string} kind @param {any} change @param {string} [since] of a backdated patch */
+export function what(kind, change, since) {
   const part = (/** @type {string} */ title, /** @type {string} */ list) => list && `${title}: ${list}`;
-  if (kind === 'twin') return [part('Desired properties updated', members(change, ['properties', 'desired'])), part('Tags updated', members(change, ['tags']))].filter(Boolean).join('. ') || 'Twin updated';
+  if (kind === 'twin') return [part('Desired properties updated', members(change, ['properties', 'desired'])), part(since ? 'Tags backdated' : 'Tags updated', members(change, ['tags']))].filter(Boolean).join('. ') || 'Twin updated';
   if (kind === 'reported') return part('Reported properties updated', members(change)) || 'Reported properties updated';
   return { identity: 'Identity created or updated', delete: 'Deleted', restored: 'Restored from a backup' }[kind] ?? kind;
 }
@@ -34,7 +34,7 @@ export function event(kind, value, headers) {
     case 'purge': return 'Cloud-to-device queue purged';
     case 'jobstep': return headers.action === 'apply' ? `Twin updated by job ${headers.job}` : headers.action === 'call' ? `Direct method invoked by job ${headers.job}` : headers.action === 'send' ? `Cloud-to-device message sent by job ${headers.job}` : '';
     case 'updateanswer': return `Update status reported: ${value?.status}`;
-    case 'twin': case 'reported': case 'identity': case 'delete': case 'restored': return what(kind, value);
+    case 'twin': case 'reported': case 'identity': case 'delete': case 'restored': return what(kind, value, headers.since);
     default: return '';
   }
 }

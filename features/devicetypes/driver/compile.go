@@ -231,6 +231,11 @@ func (t *Type) addTwinPaths(x *expressions) {
 // DriverCount returns the number of drivers. A type that lists none has one driver for JSON.
 func (t *Type) DriverCount() int { return len(t.drivers) }
 
+// ReadsMember reports whether a driver takes a field or the time from a member of the payload.
+func (t *Type) ReadsMember(name string) bool {
+	return slices.ContainsFunc(t.drivers, func(c *compiled) bool { return c.reads[strings.ToLower(name)] })
+}
+
 // Tags returns the tags that decide how messages are read.
 func (t *Type) Tags() protect.Tags {
 	tags := t.Selector.Tags()

@@ -249,6 +249,7 @@ func (a *attempt) readRow(ctx context.Context, stored *history.Row, recorded int
 	}
 	if replaces(outcome) {
 		a.noteRemovals(shown, result)
+		a.noteCorrected(result)
 	}
 	if outcome == KeptFailed && a.Counts[outcome] == 1 {
 		a.Notes = append(a.Notes, fmt.Sprintf("%s: %s", a.from.ref, a.problems[0].Example))
@@ -271,6 +272,14 @@ func (a *attempt) readRow(ctx context.Context, stored *history.Row, recorded int
 		a.correctionBytes = 0
 	}
 	return result, err
+}
+
+// noteCorrected says once that a changed reading has a correction, which the owner may have made in the old unit.
+func (a *attempt) noteCorrected(result device.Readings) {
+	const note = "some changed readings keep your corrections; if their unit has changed, check the values in 'gemello history corrections'"
+	if result.IsCorrected() && !result.IsVoided() && !slices.Contains(a.Notes, note) {
+		a.Notes = append(a.Notes, note)
+	}
 }
 
 // corrected applies the owner's corrections to the readings that a row has just got.

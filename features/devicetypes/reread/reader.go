@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"fmt"
 	"slices"
 
 	"github.com/gemello/gemello/device"
@@ -138,9 +139,16 @@ func (s *Service) Fit(ctx context.Context, row *history.Row, field string, value
 		t = from.t
 	}
 
-	if t == nil || t.Field(field) == nil {
+	switch {
+	case t == nil:
+		return "", nil, nil
+	case t.Field(field) == nil && t.Compiled != nil && t.Compiled.ReadsMember(field):
+		return "", nil, fmt.Errorf("%w: the type %s only computes its readings from %.64q, and they would not follow; name a field that 'gemello type show %[2]s' lists, or void the whole reading",
+			device.ErrArgument, t.Name, field)
+	case t.Field(field) == nil || value == nil:
 		return "", nil, nil
 	}
+
 	fitted, err = t.Field(field).Fit(value)
 	return t.Field(field).Name, fitted, err
 }

@@ -6,16 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/history/corrections"
 	"github.com/gemello/gemello/features/history/manifest"
-	"github.com/gemello/gemello/features/history/measured"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/sql/past"
-	"github.com/gemello/gemello/windows"
 )
 
 const maxExamples = 5
@@ -96,11 +92,20 @@ func (s *Service) choose(ctx context.Context, deviceID string, c *corrections.Ch
 		return err
 	}
 	if found.arrived.IsZero() {
-		return s.errNoReadings(ctx, deviceID, c.Times)
+		return s.errNoReadings(ctx, deviceID, c)
 	}
 
 	if !c.IsVoid() {
 		if err := found.narrow(c); err != nil {
+			return err
+		}
+
+		// Only the readings of that one time count from here on.
+		found, err = s.find(ctx, deviceID, c)
+		if err == nil {
+			err = found.checkOneReading(c)
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -112,109 +117,12 @@ func (s *Service) choose(ctx context.Context, deviceID string, c *corrections.Ch
 	return s.eachRow(ctx, deviceID, arrivedIn(found.arrived), c.Add)
 }
 
-// findings describes the readings in the times of a request.
-type findings struct {
-	arrived history.Period
-	sample  history.Row // the last row with such a reading
-
-	hasField          []bool  // for each field of the request
-	times, fieldTimes []int64 // the first few times of all readings, and of those with a field of the request
-}
-
-func (s *Service) find(ctx context.Context, deviceID string, c *corrections.Chooser) (*findings, error) {
-	f := &findings{hasField: make([]bool, len(c.Fields))}
-
-	err := s.eachRow(ctx, deviceID, past.MeasuredFilter(c.Times.Millis()), func(row *history.Row) error {
-		if !c.IsOfSender(row) {
-			return nil
-		}
-
-		read := *row
-		read.Readings = corrections.Uncorrected(row)
-		isFound := len(read.Readings) == 0 && c.IsVoid() && c.Times.HasMillis(measured.Message(row))
-
-		for r := range measured.Readings(&read) {
-			if c.Times.HasMillis(r.Time) && (r.Error == nil || c.IsVoid()) {
-				isFound = true
-				f.add(r, c.Fields)
-			}
-		}
-
-		if isFound {
-			f.arrived.Extend(windows.WholeMillisecond(row.Time))
-			f.sample = history.Row{Key: []byte(deviceID), Module: append(f.sample.Module[:0], row.Module...), Readings: append(f.sample.Readings[:0], row.Readings...)}
-		}
-		return nil
-	})
-	return f, err
-}
-
-func (f *findings) add(r device.Reading, fields []corrections.Field) {
-	note := func(times *[]int64) {
-		if len(*times) < maxExamples && !slices.Contains(*times, r.Time) {
-			*times = append(*times, r.Time)
-		}
-	}
-	note(&f.times)
-
-	for i, field := range fields {
-		if r.Error == nil && corrections.HasField(r, field.Name) {
-			f.hasField[i] = true
-			note(&f.fieldTimes)
-		}
-	}
-}
-
-// narrow limits a correction to one time. A time such as 10:15 stands for the only reading of that minute.
-func (f *findings) narrow(c *corrections.Chooser) error {
-	times := f.fieldTimes
-	c.Adds = len(times) == 0
-	if c.Adds {
-		times = f.times
-	}
-
-	if first := c.Times.FromMillis(); slices.Contains(times, first) {
-		times = []int64{first}
-	}
-	if len(times) == 1 {
-		c.Times = windows.WholeMillisecond(times[0])
-		return nil
-	}
-
-	var texts []string
-	for _, ms := range times {
-		texts = append(texts, timeText(ms))
-	}
-	return fmt.Errorf("%w: several readings have that time, so nothing was changed; give an exact time, such as %s", device.ErrArgument, strings.Join(texts, " or "))
-}
-
-// checkFields refuses a mistyped name, and gives each value the form of its field in the device's type.
-func (s *Service) checkFields(ctx context.Context, c *corrections.Chooser, found *findings) error {
-	for i := range c.Fields {
-		f := &c.Fields[i]
-
-		var declared bool
-		if types := s.Types(); types != nil && f.Value != nil {
-			name, value, err := types.Fit(ctx, &found.sample, f.Name, f.Value)
-			if err != nil {
-				return err
-			}
-			if declared = name != ""; declared {
-				f.Name, f.Value = name, value
-			}
-		}
-
-		if !declared && !found.hasField[i] {
-			return fmt.Errorf("%w: no reading of that time has the field %.64q, so nothing was changed; 'gemello history %s --by measured' shows the readings",
-				device.ErrArgument, f.Name, found.sample.Key)
-		}
-	}
-	return nil
-}
-
-func (s *Service) errNoReadings(ctx context.Context, deviceID string, times windows.Span) error {
-	from, to := times.Millis()
+func (s *Service) errNoReadings(ctx context.Context, deviceID string, c *corrections.Chooser) error {
+	from, to := c.Times.Millis()
 	cause := fmt.Sprintf("%s has no reading that was measured from %s until before %s", deviceID, timeText(from), timeText(to))
+	if len(c.Where) > 0 {
+		cause += " and was sent with those values"
+	}
 
 	if _, err := s.Fleet.Twin(ctx, device.Ref{Device: deviceID}); errors.Is(err, device.ErrNotFound) {
 		return fmt.Errorf("nothing was changed: %s, and no device has that ID; check the spelling%.0w", cause, device.ErrNoObject)

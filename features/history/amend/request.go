@@ -28,6 +28,8 @@ type Request struct {
 	At     pastsql.TimeText           `json:"at,omitempty"`
 	Values map[string]json.RawMessage `json:"values,omitempty"`
 
+	// Where limits the request to the readings that have these values without any correction.
+	Where map[string]json.RawMessage `json:"where,omitempty"`
 	// Module is nil for the device and its modules, and empty for the device alone.
 	Module *string `json:"module,omitempty"`
 	Reason string  `json:"reason,omitempty"`
@@ -36,7 +38,7 @@ type Request struct {
 
 // chooser returns the chooser for a request.
 func (q *Request) chooser(now time.Time) (*corrections.Chooser, error) {
-	c := &corrections.Chooser{Correction: corrections.Correction{Module: q.Module, Reason: q.Reason}}
+	c := &corrections.Chooser{Correction: corrections.Correction{Module: q.Module, Reason: q.Reason}, Where: q.Where}
 	if err := q.check(); err != nil {
 		return nil, fmt.Errorf("%w: %w", device.ErrArgument, err)
 	}
@@ -72,7 +74,7 @@ func (q *Request) check() error {
 		return errors.New("a void needs both from and to")
 	case corrects && (q.At == "" || len(q.Values) == 0):
 		return errors.New("a correction needs a time and at least one value")
-	case len(names) > maxFields || slices.Contains(names, ""):
+	case len(names)+len(q.Where) > maxFields || slices.Contains(names, ""):
 		return fmt.Errorf("name at most %d fields, and give each a name", maxFields)
 	case len(q.Reason) > maxReason:
 		return fmt.Errorf("the reason has more than %d bytes", maxReason)

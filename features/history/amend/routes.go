@@ -168,6 +168,9 @@ func refOf(c *rest.Call) device.Ref {
 
 func (h handler) periods(ctx context.Context, c *rest.Call) error {
 	out, err := h.Periods(ctx, refOf(c))
+	if err == nil && c.User.Limited() { // an earlier device may have been of another group
+		out.Earlier = nil
+	}
 	return reply(c, out, err)
 }
 

@@ -91,7 +91,15 @@ func (q *Backdating) describe(c *device.TwinChange, now time.Time) (none correct
 type Periods struct {
 	// Periods are in the order of their tags, and then of their times.
 	Periods []Period `json:"periods"`
-	Notes   []string `json:"notes,omitempty"`
+	// Earlier has the deleted devices with the same ID, newest first.
+	Earlier []EarlierDevice `json:"earlier,omitempty"`
+	Notes   []string        `json:"notes,omitempty"`
+}
+
+// EarlierDevice has the periods for the readings that the hub has stored before the ID went to the next device.
+type EarlierDevice struct {
+	Replaced time.Time `json:"replaced"`
+	Periods  []Period  `json:"periods"`
 }
 
 // Period is a time in which a tag has had one value. The first period has no beginning, and the last has no end.
@@ -125,8 +133,19 @@ func (s *Service) Periods(ctx context.Context, ref device.Ref) (*Periods, error)
 }
 
 func periodsOf(twin *device.Twin) *Periods {
-	out := &Periods{Periods: []Period{}}
 	tags := twin.PastTags(math.MaxInt64)
+	out := &Periods{Periods: listPeriods(tags)}
+
+	for tags.From > 0 {
+		replaced := tags.From
+		tags = twin.PastTags(replaced - 1)
+		out.Earlier = append(out.Earlier, EarlierDevice{timeOf(replaced), listPeriods(tags)})
+	}
+	return out
+}
+
+func listPeriods(tags device.PastTags) []Period {
+	all := []Period{}
 
 	for _, name := range tags.Names() {
 		for i, p := range tags.Periods([]string{name}) {
@@ -136,15 +155,15 @@ func periodsOf(twin *device.Twin) *Periods {
 			}
 
 			if i > 0 {
-				last := &out.Periods[len(out.Periods)-1]
+				last := &all[len(all)-1]
 				if string(last.Value) == string(next.Value) {
 					last.Backdated = last.Backdated || next.Backdated
 					continue
 				}
 				next.Since, last.Until = timeOf(p.From), timeOf(p.From)
 			}
-			out.Periods = append(out.Periods, next)
+			all = append(all, next)
 		}
 	}
-	return out
+	return all
 }

@@ -3,6 +3,7 @@ package corrections
 import (
 	"bytes"
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"slices"
 
@@ -26,6 +27,8 @@ type Chooser struct {
 	Correction
 	// Times has the times of measurement to choose.
 	Times windows.Span
+	// Where has the values that a chosen reading must have.
+	Where map[string]json.RawMessage
 	// Adds also chooses the readings that lack the corrected fields, but only the first of them.
 	Adds bool
 
@@ -45,7 +48,7 @@ func (c *Chooser) Add(row *history.Row) error {
 	chosen, readings := c.choose(m, row)
 	isWhole := c.IsVoid() && len(chosen) == readings
 	if readings == 0 { // a message without readings counts for its own time
-		isWhole = isWhole && len(c.Fields) == 0 && c.Times.HasMillis(measured.Message(row))
+		isWhole = c.TakesUnreadable() && c.Times.HasMillis(measured.Message(row))
 	}
 	if isWhole && readings == 0 {
 		c.Measured.Extend(windows.WholeMillisecond(measured.Message(row)))
@@ -67,6 +70,24 @@ func (c *Chooser) Add(row *history.Row) error {
 	return nil
 }
 
+// TakesUnreadable reports whether the chooser also takes the messages of which no reading can be made.
+func (c *Chooser) TakesUnreadable() bool { return len(c.Fields)+len(c.Where) == 0 }
+
+// Matches reports whether a reading has the values of [Chooser.Where].
+func (c *Chooser) Matches(one device.Reading) bool {
+	if len(c.Where) == 0 {
+		return true
+	}
+
+	r := readingOf(one)
+	for name, value := range c.Where {
+		if !sameValue(r.get(name), value) {
+			return false
+		}
+	}
+	return true
+}
+
 // choose returns the numbers of the chosen readings of a row, and how many readings the row has.
 func (c *Chooser) choose(m *message, row *history.Row) (chosen []int, readings int) {
 	for _, l := range m.lines {
@@ -76,7 +97,7 @@ func (c *Chooser) choose(m *message, row *history.Row) (chosen []int, readings i
 		readings++
 
 		at := cmp.Or(l.Time, row.Time)
-		if !c.Times.HasMillis(at) {
+		if !c.Times.HasMillis(at) || !c.Matches(l.Reading) {
 			continue
 		}
 
@@ -92,7 +113,7 @@ func (c *Chooser) choose(m *message, row *history.Row) (chosen []int, readings i
 	return chosen, readings
 }
 
-// noteMembers collects what [Correction.renamed] needs.
+// noteMembers collects what [Correction.successors] needs.
 func (c *Chooser) noteMembers(r *reading) {
 	for i := range c.Fields {
 		f := &c.Fields[i]
@@ -174,6 +195,9 @@ func (l *line) shown() []byte {
 	}
 	return l.JSON
 }
+
+// FieldValue returns the JSON of a reading's field, or nil.
+func FieldValue(r device.Reading, name string) json.RawMessage { return readingOf(r).get(name) }
 
 // HasField reports whether a reading has a value for a field, or had one that was unfit.
 func HasField(r device.Reading, name string) bool { return readingOf(r).has(name) }

@@ -23,7 +23,7 @@ type Correction struct {
 	Module *string `json:"module,omitempty"`
 	// Fields is empty if whole readings are voided.
 	Fields []Field `json:"fields,omitempty"`
-	// Others are the other members of the chosen readings, if each of those has all of Fields: see [Correction.renamed].
+	// Others are the other members of the chosen readings, if each of those has all of Fields: see [Correction.successors].
 	Others []string `json:"others,omitempty"`
 
 	Runs []Run `json:"runs"`
@@ -44,6 +44,8 @@ type Field struct {
 	// Value is nil if the field is voided. Was is the value that it replaces, if all chosen readings agree.
 	Value json.RawMessage `json:"value,omitempty"`
 	Was   json.RawMessage `json:"was,omitempty"`
+	// OnlyReplaces keeps the value from the readings that lack the field, because the device sends it separately.
+	OnlyReplaces bool `json:"onlyReplaces,omitempty"`
 }
 
 // Run has the rows of the device in one partition, from one place to another. Later messages come after the run,
@@ -133,7 +135,8 @@ type message struct {
 
 type line struct {
 	device.Reading
-	number int // among the lines that are not errors; -1 for an error
+	sent   device.Reading // without any correction
+	number int            // among the lines that are not errors; -1 for an error
 	voided bool
 }
 
@@ -143,7 +146,7 @@ func messageOf(row *history.Row) *message {
 
 	readings := 0
 	for r := range Uncorrected(row).All() {
-		l := line{Reading: r, number: -1}
+		l := line{Reading: r, sent: r, number: -1}
 		if r.Error == nil {
 			l.number, readings = readings, readings+1
 		}
@@ -198,32 +201,22 @@ func (l *line) apply(c *Correction) bool {
 		l.Reading, l.voided = device.Reading{Time: l.Time, JSON: []byte("{}"), Type: l.Type}, false
 	}
 
-	r := readingOf(l.Reading)
+	r, sent := readingOf(l.Reading), readingOf(l.sent)
 	for _, f := range c.Fields {
-		r.set(c.renamed(r, f))
+		successors := c.successors(sent, f)
+		for _, next := range successors {
+			r.set(next)
+		}
+
+		isElsewhere := f.OnlyReplaces || len(successors) > 0
+		if sent.has(f.Name) || !isElsewhere {
+			r.set(f)
+		}
 	}
 
 	before := l.Reading
 	l.Reading = r.encode()
 	return !bytes.Equal(before.JSON, l.JSON) || !bytes.Equal(before.Unfit, l.Unfit)
-}
-
-// renamed returns a field under the name that it has since a reread. That is the one field of the type that the
-// readings did not have, if they lack the corrected field now. A corrected value is carried over only if the new field
-// has the value that was replaced. Otherwise its unit may have changed too, and the new field is voided.
-func (c *Correction) renamed(r *reading, f Field) Field {
-	if c.Others == nil || len(c.Fields) != 1 || r.get(f.Name) != nil {
-		return f
-	}
-
-	added := slices.DeleteFunc(r.fields(), func(m member) bool { return slices.Contains(c.Others, m.name) })
-	switch {
-	case len(added) != 1:
-		return f
-	case bytes.Equal(added[0].value, f.Was):
-		return Field{Name: added[0].name, Value: f.Value}
-	}
-	return Field{Name: added[0].name}
 }
 
 func (m *message) encode() (all device.Readings) {

@@ -99,7 +99,8 @@ func TestACorrectionFollowsARenamedField(t *testing.T) {
 	for reread, want := range map[string]string{
 		`[5,{"raw":9,"wh":90},[],2,"m"]`:       `[5,{"raw":9,"wh":12},[],2,"m"]`,
 		`[5,{"raw":9,"energy":9000},[],2,"m"]`: `[5,{"raw":9,"energy":12},[],2,"m"]`,
-		`[5,{"raw":9,"kwh":9},[],2,"m"]`:       `[5,{"raw":9},[],0,"m"]`, // 12 has another unit
+		`[5,{"raw":9,"kwh":9},[],2,"m"]`:       `[5,{"raw":9,"kwh":0.012},[],2,"m"]`,
+		`[5,{"raw":9,"mj":32.4},[],2,"m"]`:     `[5,{"raw":9},[],0,"m"]`, // 12 has another unit
 	} {
 		row.Readings = []byte(reread + "\n")
 		if got := shown(list.Apply(&row)); got != want {
@@ -123,4 +124,26 @@ func FuzzApply(f *testing.F) {
 			t.Errorf("%q has the original %q", corrected, want)
 		}
 	})
+}
+
+func TestACorrectionReachesTheFieldsThatARereadMakesOfIt(t *testing.T) {
+	for _, c := range []struct{ body, value, reread, want string }{
+		{`{"wh":9000000,"w":40}`, "102000", `[0,{"wh":9000000,"w":40,"kwh":9000.0,"kw":0.04},[],3]`, `[0,{"wh":102000,"w":40,"kwh":102.0,"kw":0.04},[],3]`},
+		{`{"wh":9000000,"w":40}`, "", `[0,{"wh":9000000,"w":40,"kwh":9000.0,"kw":0.04},[],3]`, `[0,{"w":40,"kw":0.04},[],2]`},
+		{`{"wh":0,"w":40}`, "102000", `[0,{"wh":0,"w":40,"kwh":0.0},[],3]`, `[0,{"wh":102000,"w":40}]`},
+		{`{"wh":9000000,"w":40}`, "102000", `[0,{"wh":9000000,"w":40,"kw":0.04},[],3]`, `[0,{"wh":102000,"w":40,"kw":0.04},[],3]`},
+	} {
+		field := Field{Name: "wh"}
+		if c.value != "" {
+			field.Value = json.RawMessage(c.value)
+		}
+
+		row := history.Row{Time: 5, Body: []byte(c.body)}
+		list := List{choose(t, 0, 10, []Field{field}, row)}
+		row.Readings = []byte(c.reread + "\n")
+
+		if got := shown(list.Apply(&row)); got != c.want {
+			t.Errorf("wh=%s and the reread %s give %s, want %s", c.value, c.reread, got, c.want)
+		}
+	}
 }

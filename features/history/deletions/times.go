@@ -37,6 +37,9 @@ func (c *Collector) Add(row *history.Row) {
 	}
 }
 
+// IsEmpty reports whether no row has been added.
+func (c *Collector) IsEmpty() bool { return len(c.arrived) == 0 }
+
 // addEarlier adds the times of an earlier deletion of the same device.
 func (c *Collector) addEarlier(d Deletion) {
 	times := d.DecodeTimes()

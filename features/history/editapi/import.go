@@ -55,6 +55,8 @@ type Reading struct {
 	Body       json.RawMessage   `json:"body"`
 	Encoding   string            `json:"encoding,omitempty"`
 	Properties map[string]string `json:"properties,omitempty"`
+	// Decoded exempts the reading from [Import.Raw].
+	Decoded bool `json:"decoded,omitempty"`
 	// ID tells apart the readings that have the same sender and time. If it is empty, the body does that.
 	ID string `json:"id,omitempty"`
 }
@@ -156,14 +158,18 @@ func (r *Reading) Check(now time.Time) error {
 // The limits of what drivers make of one request.
 const maxReadingsBytes, maxProblems, maxExamples = 16 * MaxImportBytes, 100, 5
 
-// runDrivers gives rows their readings, and describes the outcome in out.
-func (h *handler) runDrivers(ctx context.Context, rows []history.Row, out *Imported) error {
+// runDrivers gives the rows of a request their readings, and describes the outcome in out.
+func (h *handler) runDrivers(ctx context.Context, im *Import, rows []history.Row, out *Imported) error {
 	read, err := h.Types.NewReader(ctx)
 	if err != nil {
 		return err
 	}
 	size := 0
 	for i, row := range rows {
+		if im.Readings[i].Decoded {
+			continue
+		}
+
 		typed, err := read(&row)
 		if err != nil {
 			return err

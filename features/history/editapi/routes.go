@@ -37,6 +37,8 @@ type Deleted struct {
 	Through time.Time `json:"through"`
 	// Registered is false if no device has the ID now. The device may have been deleted, or the ID is wrong.
 	Registered bool `json:"registered"`
+	// HadMessages is true if the deletion has found messages of the device.
+	HadMessages bool `json:"hadMessages,omitempty"`
 }
 
 // Imported is the response to an import.
@@ -97,7 +99,7 @@ func (h *handler) importReadings(ctx context.Context, c *rest.Call) error {
 	defer cancel()
 	var out Imported
 	if request.Raw && h.Types != nil {
-		err = h.runDrivers(ctx, rows, &out)
+		err = h.runDrivers(ctx, &request, rows, &out)
 	}
 	if err != nil {
 		return err

@@ -41,10 +41,11 @@ type chartJSON struct {
 }
 
 type chartMessage struct {
-	Time     string `json:"time"`
-	Measured string `json:"measured,omitempty"`
-	Text     string `json:"text"`
-	Encoding string `json:"encoding,omitempty"`
+	Time      string `json:"time"`
+	Measured  string `json:"measured,omitempty"`
+	Text      string `json:"text"`
+	Encoding  string `json:"encoding,omitempty"`
+	Corrected bool   `json:"corrected,omitempty"`
 }
 
 // deviceChart answers with the numeric fields of one device's messages, thinned out for a chart, and
@@ -137,6 +138,7 @@ type newestRing struct {
 type keptMessage struct {
 	at, arrival int64 // at is selected.last
 	body        []byte
+	corrected   bool
 }
 
 func (n *newestRing) slot(i int) *keptMessage { return &n.slots[i%newestMessages] }
@@ -146,7 +148,7 @@ func (n *newestRing) add(m *selected) {
 	if n.added >= newestMessages && m.last < oldest.at {
 		return
 	}
-	*oldest = keptMessage{m.last, m.Time, append(oldest.body[:0], m.Body...)}
+	*oldest = keptMessage{m.last, m.Time, append(oldest.body[:0], m.Body...), device.Readings(m.Readings).IsCorrected()}
 	for i := n.added; i > max(n.added-newestMessages+1, 0) && n.slot(i).at < n.slot(i-1).at; i-- {
 		*n.slot(i), *n.slot(i - 1) = *n.slot(i - 1), *n.slot(i)
 	}
@@ -155,7 +157,7 @@ func (n *newestRing) add(m *selected) {
 
 // preview returns the beginning of a message as text.
 func preview(kept *keptMessage) chartMessage {
-	m := chartMessage{Time: string(pastsql.AppendTime(nil, kept.arrival))}
+	m := chartMessage{Time: string(pastsql.AppendTime(nil, kept.arrival)), Corrected: kept.corrected}
 	if utf8.Valid(kept.body) {
 		m.Text = string(kept.body)
 	} else if m.Text = api.ShowValue(kept.body).Decompressed; m.Text == "" {

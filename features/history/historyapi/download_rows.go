@@ -28,6 +28,9 @@ func (d *downloadRows) each(m *selected, visit func(at int64, row *history.Row) 
 	if d.row = *m.Row; !d.table {
 		if len(m.readings) > 0 {
 			d.readings = appendReadings(d.readings[:0], m.readings)
+			if device.Readings(m.Readings).IsCorrected() { // the line shows only that mark, and not the original
+				d.readings = d.readings.CorrectedFrom(nil)
+			}
 			d.row.Readings = d.readings
 		}
 		return visit(m.first, &d.row)

@@ -219,12 +219,10 @@ func restoreMessage(r *Reading) {
 // unwrap visits the readings of a message whose body is one member of its record. If a driver has read the
 // message, its readings take the place of the body, unless a driver will read the body again.
 func (c *converter) unwrap(r *record, reading *Reading, visit func(*Reading) error) (err error) {
-	switch {
-	case string(r.member("voided").JSON) == "true":
+	if string(r.member("voided").JSON) == "true" {
 		return nil
-	case string(r.member("corrected").JSON) == "true" && c.o.Raw:
-		return errors.New("the readings of the message were corrected, which a driver would undo; leave out --raw")
 	}
+	isCorrected := string(r.member("corrected").JSON) == "true" // a driver would bring the wrong values back
 
 	if text := r.member("properties").text(); text != "" && json.Unmarshal([]byte(text), &reading.Properties) != nil {
 		return errors.New("the properties are not a JSON object of strings")
@@ -238,10 +236,11 @@ func (c *converter) unwrap(r *record, reading *Reading, visit func(*Reading) err
 	}
 	found := false
 	for _, one := range readings {
-		if one.Values == nil || c.o.Raw {
+		if one.Values == nil || (c.o.Raw && !isCorrected) {
 			continue
 		}
 		typed := *reading
+		typed.Decoded, typed.Context = c.o.Raw, nil
 		if typed.Fields, err = appendMembers(nil, one.Values); err != nil {
 			return fmt.Errorf("the values of a reading are not a JSON object: %w", err)
 		}

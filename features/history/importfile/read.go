@@ -46,6 +46,8 @@ type Reading struct {
 	Raw        json.RawMessage
 	Encoding   string
 	Properties map[string]string
+	// Decoded says that no driver may read the body, in spite of [Options.Raw].
+	Decoded bool
 	// Place names the row, such as "line 7".
 	Place string
 }
