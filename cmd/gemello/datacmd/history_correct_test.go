@@ -45,8 +45,16 @@ func startMeters(t *testing.T, query string) *meters {
 // await waits until a query gives some lines of CSV, without any warning about its rows.
 func (m *meters) await(query, want string) {
 	m.t.Helper()
+
+	var stdout, stderr string
+	defer func() {
+		if m.t.Failed() {
+			m.t.Logf("the last query has printed %s%s", stdout, stderr)
+		}
+	}()
+
 	cmdtest.Poll(m.t, query+" gives "+want, func() bool {
-		_, stdout, stderr := m.Run(m.t, "", "sql", query, "--from", "10d", "--format", "csv")
+		_, stdout, stderr = m.Run(m.t, "", "sql", query, "--from", "10d", "--format", "csv")
 		return strings.Join(strings.Fields(stdout)[min(1, len(stdout)):], " ") == want && !strings.Contains(stderr, "repair")
 	})
 }
@@ -138,7 +146,7 @@ func TestAnErasureKeepsOnlyTheRowsOfItsWindowsUntilTheOwnerForcesThem(t *testing
 	send("gone", 0, 1000)
 	send("gone", 2, 1000)
 	m.await(tenants, "A,2120")
-	m.await("SELECT DISTINCT $state FROM daily", "final") // a repair that is still due would find the erased readings gone
+	m.Must(t, "pipeline", "repair", "daily") // a repair that is still due would find the erased readings gone
 	m.Must(t, "history", "delete", "gone")
 
 	send("m1", 1, 1)
