@@ -965,6 +965,8 @@ export interface components {
             measured?: string;
             /** @description The body, decompressed if it is compressed text. A body of more than 1,000 bytes is cut off with an ellipsis. */
             text: string;
+            /** @description True if some values of the body were voided or corrected. */
+            corrected?: boolean;
             /**
              * @description Present if the body is not text.
              * @enum {unknown}
@@ -1021,6 +1023,8 @@ export interface components {
             at?: string;
             /** @description The right values, by the names of their fields. A value cannot be null. */
             values?: JSONObject;
+            /** @description Change only the readings that have these values without any correction, by the names of their fields. */
+            where?: JSONObject;
             /** @description Change only the readings of this module. An empty value stands for the device itself. The default is the device and all its modules. */
             module?: string;
             /** @description At most 500 bytes, for the list of corrections and the audit trail. */
@@ -1097,6 +1101,15 @@ export interface components {
         TagPeriods: {
             /** @description In the order of their tags, and then of their times. */
             periods: components["schemas"]["TagPeriod"][];
+            /** @description The deleted devices that had the same ID, newest first. A limited user does not get them. */
+            earlier?: {
+                /**
+                 * Format: date-time
+                 * @description The readings that were stored before this time have these periods.
+                 */
+                replaced: string;
+                periods: components["schemas"]["TagPeriod"][];
+            }[];
             /** @description After a patch: advice about the pipelines that do not follow by themselves. */
             notes?: string[];
         };
@@ -1903,6 +1916,8 @@ export interface components {
             properties?: {
                 [key: string]: string;
             };
+            /** @description Says that no driver reads this body, even with `raw`. */
+            decoded?: boolean;
             /** @description Readings with the same device, module, time and ID count as one. Without an ID, the body takes its place. */
             id?: string;
         };
@@ -1969,6 +1984,8 @@ export interface components {
             through: string;
             /** @description False if no device has the ID now, because the device was deleted or the ID is wrong. */
             registered: boolean;
+            /** @description True if the deletion has found messages of the device. */
+            hadMessages?: boolean;
         };
         HistoryProblem: {
             /** @enum {unknown} */
@@ -4387,6 +4404,13 @@ export interface components {
             actor?: string;
             credential?: string;
             address?: string;
+            /**
+             * Format: date-time
+             * @description Present if the tags were backdated.
+             */
+            since?: string;
+            /** Format: date-time */
+            until?: string;
             requestId?: string;
             change?: unknown;
             /** @description The reason why the change was rejected. */

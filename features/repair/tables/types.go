@@ -1,6 +1,7 @@
 package tables
 
 import (
+	"cmp"
 	"fmt"
 	"hash/crc32"
 	"maps"
@@ -20,25 +21,27 @@ type SeenType struct {
 	Drivers []uint32 `json:"drivers,omitempty"` // see pastsql.TypeUse
 	// Stale is a hash of the windows that awaited a reread, or 0 if there were none.
 	Stale uint32 `json:"stale,omitempty"`
+	// Deleted is when the table first missed the type, or 0 if the type exists.
+	Deleted windows.Tick `json:"deleted,omitempty"`
 }
 
 // HasSeen reports whether [Table.SeeTypes] would change nothing.
 func (t *Table) HasSeen(uses []pastsql.TypeUse) bool {
-	isSame := func(a, b SeenType) bool { return a.Stale == b.Stale && slices.Equal(a.Drivers, b.Drivers) }
-	return maps.EqualFunc(t.Types, t.seen(uses), isSame) && len(t.unawaited(uses)) == 0
+	isSame := func(a, b SeenType) bool {
+		return a.Stale == b.Stale && a.Deleted == b.Deleted && slices.Equal(a.Drivers, b.Drivers)
+	}
+	return maps.EqualFunc(t.Types, t.seen(uses, windows.MaxTick), isSame) && len(t.unawaited(uses)) == 0
 }
 
 // seen returns the next value of Table.Types. A deleted type changes no reading, so it keeps its drivers for a
 // successor of the same name.
-func (t *Table) seen(uses []pastsql.TypeUse) map[string]SeenType {
+func (t *Table) seen(uses []pastsql.TypeUse, now windows.Tick) map[string]SeenType {
 	const maxDeleted = 256
 
 	all := map[string]SeenType{}
 	if len(t.Types) < len(uses)+maxDeleted {
 		for name, old := range t.Types {
-			if old.Drivers != nil {
-				all[name] = SeenType{Drivers: old.Drivers}
-			}
+			all[name] = SeenType{Drivers: old.Drivers, Deleted: cmp.Or(old.Deleted, now)}
 		}
 	}
 
@@ -65,17 +68,21 @@ func (t *Table) unawaited(uses []pastsql.TypeUse) doubts.Set {
 // SeeTypes makes the windows outdated whose readings await a reread, or have expired since their driver changed. It
 // returns the windows whose reread has ended, which are pending instead. Readings from before oldest have expired.
 func (t *Table) SeeTypes(uses []pastsql.TypeUse, oldest, now windows.Tick) (pending doubts.Set) {
-	next := t.seen(uses)
+	next := t.seen(uses, now)
 	for _, use := range uses {
 		before, wasSeen := t.Types[use.Name]
-		if t.Output == nil || (before.Stale == next[use.Name].Stale && slices.Equal(before.Drivers, use.Drivers)) {
+
+		// No driver has read the messages since the deletion, and some of those have expired.
+		hasMissed := before.Deleted != 0 && before.Deleted < oldest
+		isSame := before.Stale == next[use.Name].Stale && slices.Equal(before.Drivers, use.Drivers)
+		if t.Output == nil || (isSame && !hasMissed) {
 			continue
 		}
 
 		// A further driver, such as that for a new firmware, leaves the earlier readings as they are.
 		isGone := func(driver uint32) bool { return !slices.Contains(use.Drivers, driver) }
 		gainsField := wasSeen && before.Drivers == nil && use.Drivers != nil
-		hasChanged := gainsField || slices.ContainsFunc(before.Drivers, isGone)
+		hasChanged := gainsField || hasMissed || slices.ContainsFunc(before.Drivers, isGone)
 
 		t.seeExpired(use, hasChanged, oldest, now)
 		if !use.Arrived.IsEmpty() {
