@@ -98,10 +98,12 @@ func (t *Twin) DeletedAt() time.Time {
 // backdate applies a patch of tags to the past. Without an end, it changes the present tags too.
 func (t *Twin) backdate(p servicePatch, c *TwinChange, at time.Time) (change DesiredChange, err error) {
 	patch, err := parseSection(p.tags)
+	hasTags := patch != nil && len(patch.children) > 0
+
 	switch {
 	case err != nil:
 		return change, err
-	case patch == nil || len(patch.children) == 0 || p.hasDesired || c.Replace:
+	case !hasTags || p.hasDesired || c.Replace:
 		return change, fmt.Errorf("%w: only a patch of tags can have a date; name at least one tag, and change desired properties separately", ErrArgument)
 	case c.Since.After(at) || c.Until.After(at):
 		return change, fmt.Errorf("%w: a tag cannot have a date in the future; patch the twin when the time has come", ErrArgument)

@@ -164,7 +164,12 @@ func selectedColumn(s *syntax.Select, x *syntax.ColumnRef, st *step) (syntax.Exp
 	case len(stars) > 0:
 		return syntax.Correct(first, firstOfAll(stars...)), nil
 	}
-	if b := builtinOf(name, st.table); b == builtinPartition || st.table && b != noBuiltin || (syntax.IsTwinColumn(name) || x.Path[0] == syntax.MeasuredColumn) && len(s.Group) == 0 && s.Input == nil {
+
+	b := builtinOf(name, st.table)
+	isBuiltin := b == builtinPartition || (st.table && b != noBuiltin)
+	isOfMessage := syntax.IsTwinColumn(name) || x.Path[0] == syntax.MeasuredColumn
+	passesMessages := len(s.Group) == 0 && s.Input == nil
+	if isBuiltin || (isOfMessage && passesMessages) {
 		return x, nil
 	}
 	if x.NamesSource {

@@ -1126,7 +1126,7 @@ export interface components {
              * @description It is absent in a tag's last period.
              */
             until?: string;
-            /** @description Null if the twin had no such tag. It is absent if the value is no longer known, because the twin has reached the limit of periods. */
+            /** @description Null if the twin had no such tag. It is absent if the value is unknown, because the twin has reached the limit of periods. */
             value?: unknown;
             /** @description True if the value was set afterwards, for at least a part of the period. */
             backdated?: boolean;

@@ -96,7 +96,8 @@ func (l *life) chooseReadings(device string, back, count int, oneField bool) (fi
 		r := l.model.Readings[i]
 		hasField := r.Stored.Energy.Valid && r.Stored.Field == l.model.Readings[chosen[0]].Stored.Field && !r.IsVoided()
 
-		if isInexact(r) || l.mayHaveExpired(r) || (oneField && !hasField) {
+		lacksField := oneField && !hasField
+		if isInexact(r) || l.mayHaveExpired(r) || lacksField {
 			return first, last, nil
 		}
 	}
@@ -136,7 +137,8 @@ func (a undoCorrection) do(l *life) {
 
 		for _, c := range r.Corrections {
 			all = append(all, c)
-			unsure[c.ID] = unsure[c.ID] || !r.Exists() || l.mayHaveExpired(r) || mayBeLost
+			mayBeGone := !r.Exists() || l.mayHaveExpired(r) || mayBeLost
+			unsure[c.ID] = unsure[c.ID] || mayBeGone
 		}
 	}
 

@@ -72,7 +72,8 @@ func (l *life) mayHaveExpired(r model.Reading) bool { return time.Now().After(l.
 func (l *life) noteMissing(copies map[string]int, mayBeMissing func(model.Reading) bool, mark func(*model.Reading)) {
 	missing := l.expectedCopies()
 	for i, r := range l.model.Readings {
-		if r.IsVisible() && !r.Unsure && missing[r.ID] > copies[r.ID] && mayBeMissing(r) {
+		isExpected := r.IsVisible() && !r.Unsure
+		if isExpected && missing[r.ID] > copies[r.ID] && mayBeMissing(r) {
 			mark(&l.model.Readings[i])
 			missing[r.ID]--
 		}

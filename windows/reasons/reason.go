@@ -101,7 +101,8 @@ const (
 
 // NeedsForce reports whether the obstacle gives way to the owner's consent.
 func (r Reason) NeedsForce() bool {
-	return r.Code == EmptiesValue || r.Code == WithdrawsRow || r.Code == LostToDeletion || r.Late == LateCounted
+	losesValues := r.Code == EmptiesValue || r.Code == WithdrawsRow
+	return losesValues || r.Code == LostToDeletion || r.Late == LateCounted
 }
 
 // MayPass reports whether another requested repair can succeed, perhaps after the step that the message names.

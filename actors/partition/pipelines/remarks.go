@@ -68,7 +68,8 @@ func RemediesOf(d *Definition, queries []*sql.Query, enrichments []string) remar
 
 	// A query without state has put nothing into a wrong window, and a gateway's module has no history to query.
 	runsOverThePast := !slices.ContainsFunc(queries, func(q *sql.Query) bool { return !q.RunsOverThePast() })
-	queryHelps := err != nil && runsOverThePast && !d.Messages && slices.ContainsFunc(queries, (*sql.Query).KeepsState)
+	hasPastWindows := !d.Messages && slices.ContainsFunc(queries, (*sql.Query).KeepsState)
+	queryHelps := err != nil && runsOverThePast && hasPastWindows
 	return remark.Remedies{Repair: err == nil && !d.Messages, Grace: windowed && !final, Query: queryHelps}
 }
 

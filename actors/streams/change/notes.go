@@ -69,7 +69,8 @@ func (ed *Editor) notesOf(c *pending, stored *pipelines.Definition, tx *transact
 		}
 
 		// Without repair, nothing has noted the earlier versions either. A backfill computes the open windows anew.
-		mixesVersions := meanings[topic].References != "" && (otherData || stored.Repair == 0) && !c.how.backfills()
+		hadOtherVersion := otherData || stored.Repair == 0
+		mixesVersions := meanings[topic].References != "" && hadOtherVersion && !c.how.backfills()
 		switch {
 		case !isEdit:
 			notes = append(notes, ed.absenceNotes(c, &stamps, topic)...)

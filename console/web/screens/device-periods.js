@@ -111,7 +111,7 @@ function askToBackdate({ id, module, signal, twin }, tag, done) {
 
 /** @param {Period} period */
 function row({ value, since, until, backdated }) {
-  const missing = value === undefined ? 'no longer known' : value === null && 'not set';
+  const missing = value === undefined ? 'unknown' : value === null && 'not set';
   const shown = missing
     ? h('small', {}, missing)
     : h('span', { class: 'm' }, json(value, { longest: 300 }));

@@ -34,14 +34,17 @@ func (f *Field) Fit(value []byte) ([]byte, error) {
 		}
 	}
 
-	if isScalar := v != nil && value[0] != '{' && value[0] != '['; isScalar && f.Kind == Text {
+	isScalar := v != nil && value[0] != '{' && value[0] != '['
+	if isScalar && f.Kind == Text {
 		return json.Marshal(string(value))
 	}
 	return nil, fmt.Errorf("%w: %.80s does not fit the field %s, which has the type %s", device.ErrArgument, value, f.Name, f.Kind)
 }
 
 func (f *Field) fitNumber(text []byte, v float64) ([]byte, error) {
-	if (f.Min != nil && v < *f.Min) || (f.Max != nil && v > *f.Max) {
+	isTooLow := f.Min != nil && v < *f.Min
+	isTooHigh := f.Max != nil && v > *f.Max
+	if isTooLow || isTooHigh {
 		return nil, fmt.Errorf("%w: %s is beyond the min or the max of the field %s", device.ErrArgument, text, f.Name)
 	}
 

@@ -320,7 +320,9 @@ func (a *attempt) noteSender(row *history.Row, outcome string) {
 		}
 		f.Since = max(f.Since, row.Time+1)
 	}
-	if (outcome == KeptTwin || outcome == KeptType) && f.Selected < a.from.Selected && row.Time < a.from.Selected {
+
+	isKeptForTwin := outcome == KeptTwin || outcome == KeptType
+	if isKeptForTwin && f.Selected < a.from.Selected && row.Time < a.from.Selected {
 		f.Selected = a.from.Selected
 		a.frozenBytes += len(`"selected":1800000000000,`)
 	}

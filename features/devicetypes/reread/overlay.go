@@ -86,7 +86,8 @@ func (s *Service) Overlay(ctx context.Context, arrived windows.Span) (read histo
 
 			// An earlier job may have given the row to another type.
 			readBy := device.Readings(row.Readings).Type()
-			if mayHaveMoved := f.Outsider || (readBy != "" && readBy != c.Type.Name); coversDevice && mayHaveMoved && older != nil {
+			mayHaveMoved := f.Outsider || (readBy != "" && readBy != c.Type.Name)
+			if coversDevice && mayHaveMoved && older != nil {
 				readings, err := older(row, recorded)
 				if err != nil {
 					return nil, err

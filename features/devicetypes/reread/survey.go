@@ -91,7 +91,9 @@ func (s *Service) survey(ctx context.Context, types *catalog.Set, q search) (fou
 		}
 		return nil
 	})
-	if err != nil && !q.others && (q.why != routine || !found.Arrived.IsZero()) {
+
+	mayHaveMissed := q.why != routine || !found.Arrived.IsZero()
+	if err != nil && !q.others && mayHaveMissed {
 		found.merge(stale{Arrived: history.PeriodOf(q.arrived), Devices: ids, Unsure: true})
 	}
 	if err == nil || errors.Is(err, errNoPlace) {

@@ -104,7 +104,8 @@ func (c *Chooser) choose(m *message, row *history.Row) (chosen []int, readings i
 		// Devices may send their fields in separate messages. Voiding a missing field does no harm, and saves runs.
 		r := readingOf(l.Reading)
 		hasField := slices.ContainsFunc(c.Fields, func(f Field) bool { return r.has(f.Name) })
-		if c.IsVoid() || hasField || (c.Adds && !c.seen) {
+		gainsField := c.Adds && !c.seen
+		if c.IsVoid() || hasField || gainsField {
 			chosen = append(chosen, l.number)
 			c.Measured.Extend(windows.WholeMillisecond(at))
 			c.noteMembers(r)

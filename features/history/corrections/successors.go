@@ -89,5 +89,8 @@ func isZero(value json.RawMessage) bool {
 func sameValue(a, b json.RawMessage) bool {
 	x, isNumber := numberOf(a)
 	y, isOtherNumber := numberOf(b)
-	return bytes.Equal(a, b) || (isNumber && isOtherNumber && x == y)
+	if isNumber && isOtherNumber {
+		return x == y
+	}
+	return bytes.Equal(a, b)
 }

@@ -112,7 +112,9 @@ func (l *Ledger) Queue() doubts.Set { return doubts.Set(slices.Concat(l.Pending,
 
 // IsBlank reports whether the ledger has never had any work.
 func (l *Ledger) IsBlank() bool {
-	return len(l.Pending)+len(l.Round)+len(l.Requests)+len(l.Senders)+len(l.Pinned) == 0 && l.Repairs == 0 && l.Rest == nil && !l.HasReports()
+	hasWork := len(l.Pending)+len(l.Round)+len(l.Requests) > 0 || l.Rest != nil
+	hasPast := len(l.Senders)+len(l.Pinned) > 0 || l.Repairs != 0 || l.HasReports()
+	return !hasWork && !hasPast
 }
 
 // Mark adds the windows that marks can affect. Without a plan, no repair can follow, so they become outdated.

@@ -40,7 +40,8 @@ func (r Reading) Edit(v Value) Value {
 // Chosen returns the indexes of the readings of a device that the hub dates from one time to another, inclusive.
 func (h *Hub) Chosen(device string, first, last time.Time) (indexes []int) {
 	for i, r := range h.Readings {
-		if r.Device == device && r.Exists() && !r.Stored.Time.Before(first) && !r.Stored.Time.After(last) {
+		isInRange := !r.Stored.Time.Before(first) && !r.Stored.Time.After(last)
+		if r.Device == device && r.Exists() && isInRange {
 			indexes = append(indexes, i)
 		}
 	}

@@ -127,7 +127,8 @@ func (h *Hub) siteOf(p Pipeline, r Reading) string {
 func (h *Hub) pinnedSite(r Reading, at, moment time.Time) (site string) {
 	for _, m := range h.movesOf(r.Device, later(r.DeviceCreated, moment)) {
 		wasKnown := !m.Written.After(moment)
-		if (wasKnown && m.covers(moment)) || (!wasKnown && m.Backdated && m.covers(at)) {
+		isLaterCorrection := !wasKnown && m.Backdated && m.covers(at)
+		if (wasKnown && m.covers(moment)) || isLaterCorrection {
 			site = m.Site
 		}
 	}

@@ -166,7 +166,8 @@ func (t *Type) read(m Message) Value {
 // Due returns what the present type makes of a reading. Deleting the type changes no reading, and a deleted
 // device gets no type that it has not had.
 func (h *Hub) Due(r Reading) Value {
-	if h.Type == nil || !r.Raw || (!r.Typed && h.IsOrphan(r)) {
+	staysUntyped := !r.Typed && h.IsOrphan(r)
+	if h.Type == nil || !r.Raw || staysUntyped {
 		return r.Stored
 	}
 	return h.Type.read(r.Message)

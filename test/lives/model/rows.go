@@ -64,7 +64,10 @@ func (h *Hub) Rows(name string) map[Key]Totals {
 // inOrder returns the readings that count, in the order of their event times. A late reading that is
 // lost does not count, because no hub can know for which window it was.
 func (h *Hub) inOrder() []Reading {
-	readings := slices.DeleteFunc(slices.Clone(h.Readings), func(r Reading) bool { return r.Erased || r.IsVoided() || (r.Lost && r.IsLate()) })
+	readings := slices.DeleteFunc(slices.Clone(h.Readings), func(r Reading) bool {
+		isLostAndLate := r.Lost && r.IsLate()
+		return r.Erased || r.IsVoided() || isLostAndLate
+	})
 	slices.SortStableFunc(readings, func(a, b Reading) int { return h.Due(a).Time.Compare(h.Due(b).Time) })
 	return readings
 }
