@@ -91,7 +91,8 @@ fields:
 	}
 
 	n.Prints(t, cli.ExitDone, "deleted the history and the latest values of delete", "history", "delete", "delete")
-	n.Prints(t, cli.ExitDone, "check the spelling", "history", "delete", "csv")
+	n.Prints(t, cli.ExitDone, "deleted the history and the latest values of csv", "history", "delete", "csv")
+	n.Prints(t, cli.ExitDone, "check the spelling", "history", "delete", "cvs")
 	if got := n.Must(t, "sql", "SELECT deviceId FROM devices GROUP BY deviceId ORDER BY deviceId", "--from", "start"); got != "deviceId\nimport\njsonl\nparquet\n" {
 		t.Errorf("after the deletions, the devices are\n%s", got)
 	}

@@ -28,7 +28,7 @@ func TestSensorRulesFromTheCommandLine(t *testing.T) {
 		{apply, 0, "created.*warning: .*mqtt.generic"},
 		{apply + " --json", 0, `"unchanged"`},
 		{"mqtt sensors apply upstairs --via attic --template z/{deviceId}", 0, "created"},
-		{"mqtt sensors assign upstairs küche/1 lamp", 0, "assigned\n$"},
+		{"mqtt sensors assign upstairs küche/1 lamp", 0, "assigned\nany earlier messages [^\n]*\n$"},
 		{"mqtt sensors assign zigbee küche/1 lamp", 0, "assigned.*warning: .*no longer .* gateway attic"},
 		{"mqtt sensors delete upstairs", 0, "deleted 1 sensor rule"},
 		{"mqtt sensors list", 0, "zigbee +z2m .* 1 +0 of 5"},
