@@ -73,6 +73,7 @@ func (r *markerRig) wantEveryKindToBeReused() {
 		"/devices/", "/users/", "/alarm-rules/", "/dashboards/", "/mqtt/rules/", // the test has steps for these
 		"/sql/queries/",                                       // a query has a random ID, which is never used again
 		"/history/imports/",                                   // closed to limited users; see TestALimitedUserSeesOnlyTheImportsOfThePresentDevice
+		"/history/corrections/",                               // a correction has a random ID, and is closed to limited users
 		"/files/",                                             // a file is named after its device
 		"/cluster/nodes/", "/linked-hubs/", "/registrations/", // closed to limited users, and need another party
 	}

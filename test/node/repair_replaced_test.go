@@ -78,7 +78,10 @@ func TestTheRemedyEmptiesNoRowHoweverAFieldIsRenamed(t *testing.T) {
 				n := startWithHeat(t, sender)
 				rename(n)
 				n.repairSum("warmth")
-				if sender == "present" {
+
+				// A reading names its type, so a reread of that type also reaches a deleted device.
+				isOfType := sender != "imported" && way != "another type"
+				if sender == "present" || isOfType {
 					n.awaitRows("hourly", "3 outdated", "gemello type reread")
 					return
 				}

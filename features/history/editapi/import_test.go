@@ -25,7 +25,7 @@ func TestEachRawRowKeepsItsOwnReadings(t *testing.T) {
 	rows := []history.Row{{Body: []byte(`{"t":21.5}`)}, {Body: []byte(`{"x":1}`)}}
 	h := handler{Options: Options{Types: copyingTypes{}}}
 	var out Imported
-	if err := h.runDrivers(t.Context(), rows, &out); err != nil || out.Filled != 1 || len(out.Problems) != 1 || out.Problems[0].Count != 2 {
+	if err := h.runDrivers(t.Context(), &Import{Readings: make([]Reading, len(rows))}, rows, &out); err != nil || out.Filled != 1 || len(out.Problems) != 1 || out.Problems[0].Count != 2 {
 		t.Fatalf("the outcome is %+v, %v", out, err)
 	}
 	for i, row := range rows {
