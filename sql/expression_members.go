@@ -22,13 +22,18 @@ func (q *Query) ReadsMember(name string) bool {
 // Member returns the name of the payload's member if the expression is nothing but that member, and otherwise "".
 func (x *Expression) Member() string { return memberName(x.parsed) }
 
+// isHubColumn reports whether the hub supplies a column, and not the payload.
+func isHubColumn(path []string) bool {
+	return IsBuiltin(path[0]) || isTwin(path) || path[0] == syntax.MeasuredColumn
+}
+
 func memberName(x syntax.Expr) string {
 	c, ok := syntax.Released(x).(*syntax.ColumnRef)
 	switch {
 	case !ok:
 	case len(c.Path) == 2 && syntax.EqualNames(c.Path[0], "payload"):
 		return c.Path[1]
-	case len(c.Path) == 1 && !IsBuiltin(c.Path[0]) && !isTwin(c.Path) && c.Path[0] != syntax.MeasuredColumn:
+	case len(c.Path) == 1 && !isHubColumn(c.Path):
 		return c.Path[0]
 	}
 	return ""

@@ -72,7 +72,7 @@ type Replay struct {
 	// Twins is nil if no sender has a twin.
 	Twins history.Twins
 	// FrozenAt returns the moment whose twin the reading of a device at an event time sees, in Unix milliseconds,
-	// or 0 if the reading sees the twin of its own time. FrozenAt may be nil.
+	// or 0 if the reading sees the twin at its event time. FrozenAt may be nil.
 	FrozenAt func(device string, at windows.Tick) int64
 	// References has all reference data that the queries join, by the names of [sql.JoinedReferences].
 	References map[string]*sql.Table

@@ -75,7 +75,7 @@ function askToVoid({ id, module, signal }, field, span, done) {
     draw(box, form);
   }
 
-  /** Ends the last dry run, whose result no longer describes the form. */
+  /** Ends the last dry run, because the form has changed. */
   function forget() {
     trial.abort();
     trial = new AbortController();

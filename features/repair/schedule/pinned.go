@@ -72,7 +72,7 @@ func (l *Ledger) FrozenAt(plan Plan, p Piece) func(device string, at windows.Tic
 		for i := range pins {
 			e := &pins[i]
 			isOfDevice := e.Device == "" || e.Device == device
-			if isOfDevice && e.Ends.Has(at) && at <= e.Since { // a later reading has a twin of its own time
+			if isOfDevice && e.Ends.Has(at) && at <= e.Since { // a later reading gets the twin at its event time
 				moment = max(moment, e.Since.Millis())
 			}
 		}
