@@ -77,7 +77,9 @@ export function telemetry(ctx, arrived) {
       corrections = (await import('./device-corrections.js')).corrections(ctx, historyChanged);
     if (may('delete_device_history'))
       eraser = (await import('./device-erase.js')).historyEraser(ctx, historyChanged);
-    ctx.redraw();
+
+    // Without an action, nothing was awaited, and the page has no view to redraw yet.
+    if (download || corrections || eraser) ctx.redraw();
   }
 
   /** Reads the range that the URL names. */
