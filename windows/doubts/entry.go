@@ -66,6 +66,10 @@ func (e Entry) IsOpen() bool { return !e.Accepted }
 // IsAccepted is the opposite of [Entry.IsOpen].
 func (e Entry) IsAccepted() bool { return e.Accepted }
 
+// IsRewritten reports whether the entry only says that a repair has written some accepted rows. It stands beside the
+// accepted entry, because a [Set] cannot take one device out of an entry for all devices.
+func (e Entry) IsRewritten() bool { return e.Cause.Code == reasons.Rewritten }
+
 // AwaitsReread reports whether only a reread of a device type ends the entry.
 func (e Entry) AwaitsReread() bool { return e.Cause.Code == reasons.NeedsReread }
 

@@ -28,6 +28,7 @@ const (
 	OldCorrection    Code = "old-correction"
 	ValuesRemoved    Code = "values-removed"
 	SourceCorrected  Code = "source-corrected"
+	Rewritten        Code = "rewritten" // only of accepted entries: a repair has written the rows since the accept
 	CountedTwice     Code = "counted-twice"
 	KeptEarlier      Code = "kept-earlier" // by a release that stored no cause
 )

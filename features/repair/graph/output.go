@@ -165,6 +165,11 @@ func (o *Output) ReadsDevices() bool {
 	return fromDevices && o.Pipeline.Format == pipeline.JSON
 }
 
+// ReadsOnlyDevices reports whether no pipeline can write a source of the output.
+func (o *Output) ReadsOnlyDevices() bool {
+	return !slices.ContainsFunc(o.leaves, func(leaf *sql.Query) bool { return !leaf.FromDevices })
+}
+
 // ReadsField reports whether the output reads a member of the devices' messages, or their $time.
 func (o *Output) ReadsField(name string) bool {
 	return slices.ContainsFunc(o.leaves, func(leaf *sql.Query) bool { return leaf.FromDevices && leaf.ReadsMember(name) })

@@ -52,7 +52,7 @@ func (s *spreading) writersOf(topic string) []doubts.Writer {
 func (s *spreading) inherit(w *doubts.Writer, o *Output) {
 	// Accepted losses are passed on too, because the reader's rows are marked for the same reason.
 	matters := func(e doubts.Entry) bool { return e.IsOpen() || e.State == doubts.Incomplete }
-	accepted := w.Entries.Where(doubts.Entry.IsAccepted)
+	accepted := w.Entries.Where(func(e doubts.Entry) bool { return e.Accepted && !e.IsRewritten() })
 
 	var inherited doubts.Set
 	for _, topic := range o.Sources() {
@@ -65,8 +65,9 @@ func (s *spreading) inherit(w *doubts.Writer, o *Output) {
 		return
 	}
 
-	// The owner can accept the reader's rows alone. That covers only the doubts that were known then.
-	var unaccepted doubts.Set
+	// The owner can accept the reader's rows alone. That covers only the doubts that were known then, and only the
+	// rows that the table had then.
+	unaccepted := inherited.Common(w.Entries.Where(doubts.Entry.IsRewritten)).OnGrid(o)
 	for _, e := range inherited {
 		covering := accepted.Where(func(a doubts.Entry) bool { return a.Since >= e.Since && e.IsOpen() })
 		for _, part := range (doubts.Set{e}).Without(covering).OnGrid(o) {

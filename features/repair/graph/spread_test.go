@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/doubts"
+	"github.com/gemello/gemello/windows/reasons"
 )
 
 const hour = windows.Hour
@@ -51,6 +52,9 @@ func inherited(writers []doubts.Writer) string {
 
 func TestDoubtsSpreadDownAChain(t *testing.T) {
 	g := chain()
+	rewritten := entry("daily", 24, doubts.Outdated, true, 7)
+	rewritten.Cause.Code = reasons.Rewritten
+
 	for name, c := range map[string]struct {
 		own          doubts.Set
 		daily, total string
@@ -70,6 +74,10 @@ func TestDoubtsSpreadDownAChain(t *testing.T) {
 			daily: `incomplete "a" 24-24 of hourly, accepted`, total: `incomplete "" 48-48 of hourly, accepted`,
 		},
 		"accepted by the reader": {own: doubts.Set{entry("hourly", 24, doubts.Outdated, false, 5), entry("daily", 24, doubts.Outdated, true, 5)}},
+		"written again since the reader's acceptance": {
+			own:   doubts.Set{entry("hourly", 24, doubts.Outdated, false, 5), entry("daily", 24, doubts.Outdated, true, 5), rewritten},
+			daily: `outdated "a" 24-24 of hourly`, total: `outdated "" 48-48 of hourly`,
+		},
 		"newer than the reader's acceptance": {
 			own:   doubts.Set{entry("hourly", 24, doubts.Outdated, false, 6), entry("daily", 24, doubts.Outdated, true, 5)},
 			daily: `outdated "a" 24-24 of hourly`, total: `outdated "" 48-48 of hourly`,
@@ -77,7 +85,8 @@ func TestDoubtsSpreadDownAChain(t *testing.T) {
 	} {
 		own := map[string][]doubts.Writer{}
 		for _, e := range c.own {
-			own[e.Pipeline] = []doubts.Writer{{Layout: g.Pipeline(e.Pipeline).Outputs[0].Layout, Pipeline: e.Pipeline, Entries: doubts.Set{e}}}
+			entries := c.own.Where(func(other doubts.Entry) bool { return other.Pipeline == e.Pipeline })
+			own[e.Pipeline] = []doubts.Writer{{Layout: g.Pipeline(e.Pipeline).Outputs[0].Layout, Pipeline: e.Pipeline, Entries: entries}}
 		}
 		before := fmt.Sprint(own)
 

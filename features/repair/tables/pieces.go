@@ -86,6 +86,8 @@ func (t *Table) Settle(p Piece, g *Guard, found recompute.Findings, now windows.
 		}
 	}
 
+	rewritten := slices.Concat(t.takeRewritten(), found.Written)
+
 	// Only a reread ends the wait for a reread.
 	settled := t.Entries.Where(func(e doubts.Entry) bool { return !e.AwaitsReread() })
 	touched := settled.Common(covered)
@@ -122,6 +124,7 @@ func (t *Table) Settle(p Piece, g *Guard, found recompute.Findings, now windows.
 		e.State, e.Cause, e.Since = doubts.Incomplete, reasons.Reason{Code: reasons.MarkedRows}, now
 	})
 	t.set(slices.Concat(t.Entries, marked))
+	t.noteRewritten(rewritten, now)
 
 	if len(found.Written) > 0 {
 		t.Begin = min(t.Begin, found.Written.Span().After)

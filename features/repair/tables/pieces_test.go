@@ -140,3 +140,19 @@ func TestARowThatIsComputedFromAcceptedStaleReadingsIsInDoubtAgain(t *testing.T)
 	table.Settle(Piece{Repair: Range}, table.BeginPiece(Range), recompute.Findings{Computed: span(1, 2), Written: at("a", 2, 2)}, now)
 	expect(t, table.Entries, "a 1-2 outdated needs-reread accepted", "a 2-2 outdated needs-reread")
 }
+
+func TestARowThatIsWrittenInAnAcceptedWindowIsNotedUntilTheNextAccept(t *testing.T) {
+	table := newTable()
+	table.Output = nil
+	table.Accept(at("", 1, 2).Changed(func(e *doubts.Entry) { e.State, e.Cause = doubts.Outdated, because(reasons.QueryChanged) }), now)
+
+	// The second repair finds the row unchanged.
+	for _, written := range []doubts.Set{at("a", 2, 2), nil} {
+		table.Reopen(at("a", 2, 2), now)
+		table.Settle(Piece{Repair: Remedy}, table.BeginPiece(Remedy), recompute.Findings{Computed: span(1, 2), Written: written}, now)
+		expect(t, table.Entries.Where(doubts.Entry.IsRewritten), "a 2-2 outdated rewritten accepted")
+	}
+
+	table.Accept(nil, now)
+	expect(t, table.Entries.Where(doubts.Entry.IsRewritten))
+}

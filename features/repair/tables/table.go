@@ -152,6 +152,8 @@ func (t *Table) Await(ends windows.Span, now windows.Tick) {
 // Accept ends the warnings about the table's own windows, and about those that it has inherited. It returns the
 // windows that it has accepted.
 func (t *Table) Accept(inherited doubts.Set, now windows.Tick) doubts.Set {
+	t.takeRewritten() // the owner agrees to those rows too
+
 	open := slices.Concat(t.Entries.Where(doubts.Entry.IsOpen), inherited)
 	return t.AcceptOnly(open, now)
 }
