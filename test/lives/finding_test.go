@@ -28,6 +28,7 @@ type finding struct {
 	// These are set if the finding is about one row of a result table.
 	row       *model.Past
 	got, want []model.Totals // empty if there is no such row
+	follows   bool           // see [model.Past.MayFollow]
 
 	device  string         // set if the finding is about one device's alarm
 	reading *model.Reading // set if the finding is about one reading

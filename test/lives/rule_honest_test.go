@@ -96,6 +96,10 @@ func (l *life) checkTable(name string, restedFrom time.Time) (doubts []doubt) {
 
 		f := finding{Rule: honest, Table: name, row: &past, got: got[key], want: want[key]}
 		f.Text = fmt.Sprintf("%s has %s for %s, and should have %s", name, describe(f.got), key, describe(f.want))
+		if writer, ok := past.Writer(); ok && len(f.got) == 1 && !f.isRight() {
+			written := l.queryTable(writer.Pipeline.Name, l.readableSpan(writer.Pipeline.Name, restedFrom), "")
+			f.follows = past.MayFollow(f.got[0], tableOf(written.Rows))
+		}
 
 		codes := l.codesAbout(name, key, answer)
 		if len(codes) > 0 {
@@ -155,7 +159,8 @@ func idsOf(readings []model.Reading) (ids []string) {
 
 // isRight reports whether the row of a finding is as the rules allow.
 func (f *finding) isRight() bool {
-	return slices.Equal(f.got, f.want) || (len(f.got) == 1 && f.row.MayStay(f.got[0])) || f.row.IsAccepted(f.got)
+	keepsErased := f.follows || (len(f.got) == 1 && f.row.MayStay(f.got[0]))
+	return slices.Equal(f.got, f.want) || keepsErased || f.row.IsAccepted(f.got)
 }
 
 // codesAbout returns the codes of a query's warnings that concern one row. Those are the warnings of the query of

@@ -123,6 +123,32 @@ func TestOnlyARowWithErasedReadingsMayStay(t *testing.T) {
 	}
 }
 
+func TestARowWithErasedReadingsMayFollowOnlyTheRowsThatItsWriterMayHave(t *testing.T) {
+	h := newHub(14 * Day)
+	send(h, "a", 1, 1, 5)
+	send(h, "a", 2, 2, 7)
+	h.Erase("a", hour(3))
+	send(h, "a", 4, 4, 9)
+
+	hourly := func(n float64) Key { return Key{"a", WindowOf(hour(n), h.Pipelines[Hourly].Window)} }
+	day := h.PastOf(Daily, Key{"a", WindowOf(hour(1), Day)})
+	kept, later := []Totals{{1, Of(5)}}, []Totals{{1, Of(9)}}
+	for name, c := range map[string]struct {
+		row     Totals
+		written map[Key][]Totals
+		want    bool
+	}{
+		"the total of its writer's rows": {Totals{2, Of(14)}, map[Key][]Totals{hourly(1): kept, hourly(4): later}, true},
+		"another total":                  {Totals{2, Of(16)}, map[Key][]Totals{hourly(1): kept, hourly(4): later}, false},
+		"the writer lacks a row":         {Totals{1, Of(5)}, map[Key][]Totals{hourly(1): kept}, false},
+		"the writer has a wrong row":     {Totals{2, Of(14)}, map[Key][]Totals{hourly(2): kept, hourly(4): later}, false},
+	} {
+		if got := day.MayFollow(c.row, c.written); got != c.want {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}
+
 func TestARestoreUndoesTheOwnersChangesButNotTheMeasurements(t *testing.T) {
 	h := newHub(14 * Day)
 	backup := h.Clone()

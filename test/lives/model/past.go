@@ -161,6 +161,35 @@ func (p Past) MayStay(t Totals) bool {
 	return !slices.ContainsFunc(p.Readings(), isStale) && unerased.Rows(p.Pipeline.Name)[p.Key] == t
 }
 
+// MayFollow reports whether the row has erased readings, and is the total of its writer's present rows, each of which
+// is right or may stay. An erasure can meet those rows in different states, for example before or after their repair.
+func (p Past) MayFollow(t Totals, written map[Key][]Totals) bool {
+	writer, hasWriter := p.Writer()
+	if !hasWriter || !slices.ContainsFunc(p.Readings(), func(r Reading) bool { return r.Erased }) {
+		return false
+	}
+
+	isInput := func(key Key) bool { return key.Group == p.Group && p.Window.Has(key.Window.To) }
+	right := p.Rows(writer.Pipeline.Name)
+	for key := range right {
+		if isInput(key) && len(written[key]) == 0 {
+			return false
+		}
+	}
+
+	var total Totals
+	for key, rows := range written {
+		if !isInput(key) {
+			continue
+		}
+		if len(rows) != 1 || (rows[0] != right[key] && !p.PastOf(writer.Pipeline.Name, key).MayStay(rows[0])) {
+			return false
+		}
+		total = total.plus(Totals{rows[0].Count, rows[0].Sum.Times(p.Pipeline.Factor)})
+	}
+	return total == t
+}
+
 // IsAccepted reports whether the owner has agreed to a row as it is. That holds until the right row changes.
 func (p Past) IsAccepted(got []Totals) bool {
 	accepts := p.Events(Accepted)
