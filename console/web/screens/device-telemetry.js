@@ -77,9 +77,6 @@ export function telemetry(ctx, arrived) {
       corrections = (await import('./device-corrections.js')).corrections(ctx, historyChanged);
     if (may('delete_device_history'))
       eraser = (await import('./device-erase.js')).historyEraser(ctx, historyChanged);
-
-    // Without an action, nothing was awaited, and the page has no view to redraw yet.
-    if (download || corrections || eraser) ctx.redraw();
   }
 
   /** Reads the range that the URL names. */
@@ -229,7 +226,7 @@ export function telemetry(ctx, arrived) {
   }
 
   load();
-  loadActions().catch(reportError);
+  loadActions().then(ctx.redraw, reportError);
   moving(ctx.signal, () => {
     plots.paint(readings);
     return 1000;
