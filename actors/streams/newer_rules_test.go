@@ -7,9 +7,8 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/references"
-	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/actors/settings/settingstest"
 	"github.com/gemello/gemello/actors/streams/catalog"
-	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/logtest"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
@@ -23,17 +22,7 @@ func TestNewerRulesNameAReferenceWhoseTypesWouldChange(t *testing.T) {
 		}
 	}
 	log, _ := logtest.Start(t, logtest.Options{Remote: true})
-	check(log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: "settings", Partitions: 1, Compacted: true}))
-	s, err := settings.Open(t.Context(), log, "settings")
-	check(err)
-	reader, err := log.NewReader(eventlog.ReaderOptions{})
-	check(err)
-	done := make(chan error)
-	go func() { done <- s.Follow(t.Context(), reader) }()
-	t.Cleanup(func() {
-		check(<-done)
-		reader.Close()
-	})
+	s := settingstest.Follow(t, log)
 
 	env := catalog.Env{Tables: references.New(references.Options{Settings: s, Log: log, Now: time.Now})}
 	rn := &Runner{Env: env, catalog: &catalog.Catalog{Env: env}}

@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/references"
 	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/actors/settings/settingstest"
 	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/logtest"
@@ -26,17 +27,7 @@ func TestNewReferenceDataGetsNotesForTheTopicsThatJoinIt(t *testing.T) {
 	}
 
 	log, _ := logtest.Start(t, logtest.Options{})
-	check(log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: "settings", Partitions: 1, Compacted: true}))
-	shared, err := settings.Open(t.Context(), log, "settings")
-	check(err)
-	reader, err := log.NewReader(eventlog.ReaderOptions{})
-	check(err)
-	done := make(chan error)
-	go func() { done <- shared.Follow(t.Context(), reader) }()
-	t.Cleanup(func() {
-		check(<-done)
-		reader.Close()
-	})
+	shared := settingstest.Follow(t, log)
 
 	now := (5*windows.Hour + 30*windows.Minute).Time()
 	group := &host.Group{}

@@ -1,0 +1,2 @@
+// Package settingstest gives tests the settings of a hub.
+package settingstest
