@@ -154,9 +154,11 @@ func (l *auditLine) device() string {
 		return l.Object
 	}
 
-	parts := strings.Split(l.Object, "/")
-	if len(parts) > 1 && (parts[0] == "history-corrected" || parts[0] == "history-deleted") {
-		return parts[1]
+	for _, prefix := range []string{device.SettingHistoryCorrected, device.SettingHistoryDeleted} {
+		if name, found := strings.CutPrefix(l.Object, prefix); found {
+			id, _, _ := strings.Cut(name, "/")
+			return id
+		}
 	}
 	return ""
 }

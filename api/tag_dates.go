@@ -1,7 +1,6 @@
 package api
 
 import (
-	"strconv"
 	"time"
 
 	"github.com/gemello/gemello/device"
@@ -15,12 +14,5 @@ type tagDates struct {
 
 // datesOf returns the period in the headers of a record of the device log.
 func datesOf(r *TopicRecord) tagDates {
-	timeOf := func(header string) time.Time {
-		ms, err := strconv.ParseInt(recordHeader(r, header), 10, 64)
-		if err != nil {
-			return time.Time{}
-		}
-		return time.UnixMilli(ms).UTC()
-	}
-	return tagDates{timeOf(device.HeaderSince), timeOf(device.HeaderUntil)}
+	return tagDates{device.ParseDate(recordHeader(r, device.HeaderSince)), device.ParseDate(recordHeader(r, device.HeaderUntil))}
 }

@@ -1,6 +1,7 @@
 package device
 
 import (
+	"strconv"
 	"time"
 )
 
@@ -120,3 +121,22 @@ type TwinStep struct {
 type Statistics struct {
 	Total, Enabled, Disabled, Connected int64
 }
+
+// ParseDate returns the time in [HeaderSince] or [HeaderUntil], or the zero time if the header is missing.
+func ParseDate(header string) time.Time {
+	if header == "" { // as in most records, which need not pay for an error
+		return time.Time{}
+	}
+
+	ms, err := strconv.ParseInt(header, 10, 64)
+	if err != nil {
+		return time.Time{}
+	}
+	return time.UnixMilli(ms).UTC()
+}
+
+// The prefixes of the settings that are about one device's history. The ID of the device follows each.
+const (
+	SettingHistoryDeleted   = "history-deleted/"
+	SettingHistoryCorrected = "history-corrected/"
+)

@@ -10,9 +10,6 @@ import (
 	"github.com/gemello/gemello/windows"
 )
 
-// erasurePrefix begins the key of the setting that gemello history delete writes. The device's ID follows.
-const erasurePrefix = "history-deleted/"
-
 // Erasures has the last erased time of each device whose history was deleted.
 //
 // The hub keeps some data of such a device until it expires. A backup would keep that data for good, and a restore
@@ -23,7 +20,7 @@ type Erasures map[string]windows.Tick
 func erasuresOf(values map[string][]byte) (Erasures, error) {
 	all := Erasures{}
 	for key, value := range values {
-		id, isErasure := strings.CutPrefix(key, erasurePrefix)
+		id, isErasure := strings.CutPrefix(key, device.SettingHistoryDeleted)
 		if !isErasure {
 			continue
 		}

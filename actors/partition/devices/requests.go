@@ -90,18 +90,7 @@ func twinChangeOf(r *partition.Record) device.TwinChange {
 
 // DatesOf returns the period of a backdated change of a twin, or zero times.
 func DatesOf(r *partition.Record) (since, until time.Time) {
-	return timeOf(r, device.HeaderSince), timeOf(r, device.HeaderUntil)
-}
-
-// timeOf returns the time in a header, or the zero time if the header is missing.
-func timeOf(r *partition.Record, header string) time.Time {
-	text := r.Header(header)
-	if len(text) == 0 {
-		return time.Time{}
-	}
-
-	ms, _ := strconv.ParseInt(string(text), 10, 64) // TwinHeaders has written it
-	return time.UnixMilli(ms).UTC()
+	return device.ParseDate(string(r.Header(device.HeaderSince))), device.ParseDate(string(r.Header(device.HeaderUntil)))
 }
 
 // SessionHeaders say what outlives a connection that begins or has ended: for how many

@@ -19,8 +19,8 @@ import (
 
 // The settings are described in docs/internals/formats/corrections.md.
 const (
-	pagePrefix   = "history-corrected/" // + device ID + / + the number of the page
-	changePrefix = "history-change/"    // + the change's ID
+	pagePrefix   = device.SettingHistoryCorrected // + device ID + / + the number of the page
+	changePrefix = "history-change/"              // + the change's ID
 	version      = 1
 )
 

@@ -13,7 +13,7 @@ import (
 
 const (
 	// prefix begins the key of a deletion's setting, and is followed by the device's ID.
-	prefix  = "history-deleted/"
+	prefix  = device.SettingHistoryDeleted
 	version = 1
 	// maxDeletions bounds the memory that the deletions take on each node.
 	maxDeletions = 100_000
