@@ -46,10 +46,11 @@ func (k *block) readsRecords() bool { return k.scans && !k.streams && k.size() =
 
 // withKnownKeys returns one side of a join, with a condition that drops the records without a match.
 func (b *binder) withKnownKeys(n *joinNode, join *TableJoin, side int) *block {
-	if n.keeps[side] || len(n.keys[side]) == 0 {
+	keys := n.compiled.keys[side]
+	if n.keeps[side] || len(keys) == 0 {
 		return n.sides[side]
 	}
-	return b.filteredBy(n.sides[side], n.keys[side], func(keys []syntax.Expr) syntax.Expr {
+	return b.filteredBy(n.sides[side], keys, func(keys []syntax.Expr) syntax.Expr {
 		return b.lookupCall(n.sides[side].pos, join, keys, "row "+decimal(join.Lookup), HasKeys(side))
 	})
 }
@@ -110,31 +111,31 @@ func (f *flatJoin) ofScan(x syntax.Expr) syntax.Expr {
 	return y
 }
 
-// flatten returns the input of a block as a flatJoin, or nil. The input's stage must have been compiled.
-func (b *binder) flatten(k *block) *flatJoin {
+// flatten returns the input of a block as a flatJoin, or nil. compiled is nil unless that input is a join.
+func (b *binder) flatten(k *block, compiled *compiledJoin) *flatJoin {
 	if k.readsRecords() {
 		return &flatJoin{scan: k, column: syntax.KeepColumn}
 	}
 	n, _ := k.input.(*joinNode)
-	if n == nil || n.compiled == nil || n.keeps[n.compiled.Join.Held] {
+	if n == nil || compiled == nil || n.keeps[compiled.stage.Join.Held] {
 		return nil
 	}
-	join := n.compiled.Join
-	streamed, held := 1-join.Held, n.compiled.Inputs[join.Held]
+	join := compiled.stage.Join
+	streamed, held := 1-join.Held, compiled.stage.Inputs[join.Held]
 	side := n.sides[streamed]
 	if side.grouped || !side.ordering.IsZero() {
 		return nil
 	}
-	below := b.flatten(side)
+	below := b.flatten(side, compiled.below[streamed])
 	if below == nil || len(below.joins) == maxShortcutJoins {
 		return nil
 	}
 	var keys []syntax.Expr
-	for _, key := range n.keys[streamed] {
+	for _, key := range compiled.keys[streamed] {
 		keys = append(keys, below.ofScan(b.inside(side, key)))
 	}
 	var onlyIf syntax.Expr // of an outer join
-	flat := &flatJoin{scan: below.scan, where: below.where, joins: append(below.joins, n.compiled)}
+	flat := &flatJoin{scan: below.scan, where: below.where, joins: append(below.joins, compiled.stage)}
 	flat.column = func(ref *syntax.ColumnRef) (syntax.Expr, error) {
 		if b.err != nil {
 			return ref, nil
@@ -170,7 +171,7 @@ func (b *binder) shortcut(k *block, s *syntax.Select, ordinary *Stage) *Shortcut
 		b.shortcutWork += b.work - work
 		b.work, b.err, b.faults, b.tooComplex = work, nil, faults{}, nil
 	}()
-	flat := b.flatten(k)
+	flat := b.flatten(k, k.newestJoin())
 	if flat == nil {
 		return nil
 	}

@@ -14,9 +14,22 @@ type joinNode struct {
 	keeps [2]bool
 	on    syntax.Expr
 
-	// compiled is the newest stage of the join, and keys are the columns of each side that must be equal in it.
-	compiled *Stage
-	keys     [2][]syntax.Expr
+	compiled *compiledJoin // the newest
+}
+
+// compiledJoin is one stage of a join. A join has several stages with different columns if a subquery refers to it.
+type compiledJoin struct {
+	stage *Stage
+	keys  [2][]syntax.Expr // the columns of each side that must be equal
+	below [2]*compiledJoin // the joins that the sides read in this stage, or nil
+}
+
+// newestJoin returns the newest stage of the join that a block reads, or nil.
+func (k *block) newestJoin() *compiledJoin {
+	if n, joins := k.input.(*joinNode); joins {
+		return n.compiled
+	}
+	return nil
 }
 
 func (n *joinNode) provides(name string) bool {
@@ -85,9 +98,10 @@ func (n *joinNode) stage(b *binder, needed []syntax.Expr) *Stage {
 	join := &TableJoin{Keeps: n.keeps, Held: held, BothLarge: bothLarge, Lookup: len(b.out.Subqueries)}
 	b.out.Subqueries = append(b.out.Subqueries, &Subquery{Pos: at})
 	stage, all := &Stage{Join: join}, references(append([]syntax.Expr{n.on}, needed...)...)
-	n.compiled, n.keys = stage, keys
+	n.compiled = &compiledJoin{stage: stage, keys: keys}
 	for i := range n.sides {
 		input := b.withKnownKeys(n, join, i).stage(b, slices.DeleteFunc(slices.Clone(all), func(ref syntax.Expr) bool { return n.sideOf(ref) != i }))
+		n.compiled.below[i] = n.sides[i].newestJoin() // the other side may compile the same join again
 		stage.Inputs, stage.columns, join.Keys[i] = append(stage.Inputs, input), append(stage.columns, input.columns...), input.places(keys[i])
 		join.Ascending[i], join.Descending[i] = append(input.places(ascending[i]), NoColumn)[0], append(input.places(descending[i]), NoColumn)[0]
 	}

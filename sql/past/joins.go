@@ -10,15 +10,25 @@ import (
 // trialBytes is what a join of two sources holds of one side before it looks whether the other side is smaller.
 const trialBytes = 8 << 20
 
-// hold runs the smaller input of a join, unless that has been done. The caller must call release.
+// hold returns a join with the rows of its smaller input. The caller must call release, even after an error.
+//
+// A join can run while a shortcut above it has its rows: as the fallback, or in the trial of a later join. So only
+// the caller that has made a join hold its rows frees them.
+func (s *stagedRun) hold(stage *sql.Stage, a allowance) (join *relation.Join, release func(), err error) {
+	if join, isHeld := s.lookups[stage.Join.Lookup].(*relation.Join); isHeld {
+		return join, func() {}, nil
+	}
+
+	join, err = s.load(stage, a)
+	return join, func() { s.release(stage) }, err
+}
+
+// load runs the smaller input of a join.
 //
 // No statistics can tell how many rows pass an arbitrary filter. So the join begins with the plan's guess, and tries
 // the other side if the guess turns out large. That is safe because a join emits nothing while it takes held rows.
-func (s *stagedRun) hold(stage *sql.Stage, a allowance) (join *relation.Join, err error) {
+func (s *stagedRun) load(stage *sql.Stage, a allowance) (join *relation.Join, err error) {
 	plan := stage.Join
-	if join, ok := s.lookups[plan.Lookup].(*relation.Join); ok {
-		return join, nil
-	}
 	env := plan.Condition.NewEnv()
 	env.Subqueries, env.Remarks = s.lookups, func(e remark.Event) { s.rejects.remarks.Add(&e) }
 	limits := []int64{all}
@@ -51,8 +61,8 @@ func (s *stagedRun) release(stage *sql.Stage) {
 }
 
 func (s *stagedRun) join(stage *sql.Stage, a allowance, emit relation.Emit) error {
-	defer s.release(stage)
-	join, err := s.hold(stage, a)
+	join, release, err := s.hold(stage, a)
+	defer release()
 	if err != nil {
 		return err
 	}
@@ -73,8 +83,8 @@ func (s *stagedRun) join(stage *sql.Stage, a allowance, emit relation.Emit) erro
 // they already hold.
 func (s *stagedRun) tryShortcut(stage *sql.Stage, a allowance, o Options) (Stats, error) {
 	for _, joining := range stage.Shortcut.Joins {
-		defer s.release(joining)
-		join, err := s.hold(joining, a)
+		join, release, err := s.hold(joining, a)
+		defer release()
 		if err != nil {
 			return Stats{}, err
 		}
