@@ -196,7 +196,9 @@ func (b *binder) groupBy(r *relation, q *syntax.Select, sc *scope) {
 		}
 	}
 	k, having := r.block, b.localCondition(q.Having, withAliases(r, sc))
-	k.group, k.grouped = group, len(group) > 0 || r.has(syntax.IsAggregateCall) || syntax.ContainsExpr(having, syntax.IsAggregateCall)
+	aggregates := r.has(syntax.IsAggregateCall) || syntax.ContainsExpr(having, syntax.IsAggregateCall)
+	havingGroups := having != nil && b.postgres && !k.streams // in gemello's dialect, HAVING alone is a filter
+	k.group, k.grouped = group, len(group) > 0 || aggregates || havingGroups
 	if !k.grouped {
 		if having != nil {
 			b.filter(k, having)

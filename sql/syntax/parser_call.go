@@ -36,7 +36,7 @@ func (p *parser) call(pos Pos, name string) (Expr, error) {
 		if next := p.ahead(1); p.is("DISTINCT") && (next.Kind != TokenSymbol || !strings.Contains("),.", next.Text)) {
 			p.at++
 			c.Distinct = true
-		} else if p.is("ALL") && IsAggregate(c) && (isName(next) || next.Kind == TokenNumber || next.Is("(") || next.Upper() == "CASE") {
+		} else if p.isAllValues(c) {
 			p.at++ // the opposite of DISTINCT, and the default
 		}
 		if err := p.arguments(c); err != nil {
@@ -48,6 +48,21 @@ func (p *parser) call(pos Pos, name string) (Expr, error) {
 		return nil, err
 	}
 	return p.everydayCall(c, filter)
+}
+
+// isAllValues reports whether the arguments of a call begin with the keyword ALL, and not with a field of that name.
+func (p *parser) isAllValues(c *Call) bool {
+	if !p.is("ALL") {
+		return false
+	}
+
+	next := p.ahead(1)
+	if p.postgres { // it reserves the word, so ALL -v is no difference
+		return next.Kind != TokenSymbol || slices.Contains([]string{"(", "-", "+", "~"}, next.Text)
+	}
+
+	beginsOperand := isName(next) || next.Kind == TokenNumber || next.Is("(")
+	return IsAggregate(c) && (beginsOperand || next.Upper() == "CASE")
 }
 
 // callClauses reads WITHIN GROUP, FILTER and OVER after a call, and returns the condition of FILTER.

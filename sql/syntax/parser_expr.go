@@ -94,7 +94,7 @@ func (p *parser) chain(operand func() (Expr, error), op func(*Token) string) (Ex
 func (p *parser) not() (Expr, error) {
 	t := p.peek()
 	if !p.word("NOT") {
-		return p.predicate()
+		return p.nullTests()
 	}
 	if err := p.enter(); err != nil {
 		return nil, err

@@ -52,6 +52,21 @@ func (p *parser) power() (Expr, error) {
 	return x, err
 }
 
+// nullTests reads a predicate, and each ISNULL or NOTNULL after it. In gemello's dialect, those words are aliases.
+func (p *parser) nullTests() (Expr, error) {
+	x, err := p.predicate()
+	if !p.postgres {
+		return x, err
+	}
+
+	for err == nil && (p.is("ISNULL") || p.is("NOTNULL")) {
+		test := p.take()
+		x = &IsNull{test.Pos, x, test.Upper() == "NOTNULL"}
+		err = p.node(test.Pos)
+	}
+	return x, err
+}
+
 // regexTest reads the rest of x ~ pattern, or of ~*, !~ and !~*.
 func (p *parser) regexTest(x Expr) (Expr, error) {
 	operator := p.take()
