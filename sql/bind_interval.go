@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/gemello/gemello/sql/civil"
@@ -24,6 +25,26 @@ func (b *binder) mayBeSpelled(x syntax.Expr) bool {
 		spelled = x.Name != intervalLength
 	}
 	return spelled && b.postgres && b.types[x] == syntax.TypeInterval
+}
+
+// compareAsSeconds replaces the intervals in a comparison with their seconds, if the comparison has both a number
+// and a computed interval, as in time - lag(time) OVER (…) > 600. PostgreSQL refuses that, but gemello's dialect does
+// not. A number beside only constant intervals stays an error, since the number's unit is unknown.
+func (b *binder) compareAsSeconds(xs []*syntax.Expr) {
+	isNumber := func(x *syntax.Expr) bool { return b.types[*x].IsNumber() }
+	isComputed := func(x *syntax.Expr) bool { return b.types[*x] == syntax.TypeInterval && syntax.LiteralOf(*x) == nil }
+	if !b.postgres || !slices.ContainsFunc(xs, isNumber) || !slices.ContainsFunc(xs, isComputed) {
+		return
+	}
+
+	for _, x := range xs {
+		if b.isUntyped(*x) {
+			*x = b.coerce(*x, syntax.TypeInterval)
+		}
+		if b.types[*x] == syntax.TypeInterval {
+			*x = b.retyped(b.sortable(*x), syntax.TypeDouble)
+		}
+	}
 }
 
 // callOf returns a call with the type of its result.

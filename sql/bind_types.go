@@ -201,6 +201,7 @@ func (b *binder) isWholeJSON(x syntax.Expr) bool {
 
 // rank is unify for a comparison that asks for the order of its first operand.
 func (b *binder) rank(xs ...*syntax.Expr) {
+	b.compareAsSeconds(xs)
 	if b.unify(xs...).IsText() && b.postgres {
 		for _, x := range xs {
 			b.warnOfTextOrder(*x)
@@ -212,6 +213,7 @@ func (b *binder) rank(xs ...*syntax.Expr) {
 // match is unify for a comparison that asks whether its first operand equals another. If a column is compared
 // with a text that its type cannot hold, as in temperature = 'n/a', the original's text is compared.
 func (b *binder) match(xs ...*syntax.Expr) {
+	b.compareAsSeconds(xs)
 	common, seeksText, fields, others := b.commonType(xs), false, 0, 0
 	for _, x := range xs {
 		switch l := syntax.LiteralOf(*x); {

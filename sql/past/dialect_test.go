@@ -44,3 +44,35 @@ func TestTheOwnDialectDoesNotReserveTheWordsOfPostgreSQL(t *testing.T) {
 		}
 	}
 }
+
+func TestANumberBesideADifferenceOfTimesIsSeconds(t *testing.T) {
+	const (
+		step  = "time - lag(time) OVER (ORDER BY time)"
+		steps = "SELECT time FROM (SELECT time, humidity, " + step + " AS gap, time - sampled AS age FROM devices) s WHERE "
+	)
+
+	f := newSameData(1)
+	for text, plain := range map[string]string{
+		"SELECT " + step + " > 600 FROM devices": "SELECT " + step + " > interval '10 minutes' FROM devices",
+
+		steps + "gap < 600.5":                          steps + "gap < interval '600.5 seconds'",
+		steps + "3600 <= gap":                          steps + "gap >= interval '1 hour'",
+		steps + "gap BETWEEN 600 AND 7200":             steps + "gap BETWEEN '10 minutes' AND '2 hours'",
+		steps + "gap BETWEEN 600 AND '2 hours'":        steps + "gap BETWEEN '10 minutes' AND '2 hours'",
+		steps + "600 BETWEEN gap AND age":              steps + "interval '10 minutes' BETWEEN gap AND age",
+		steps + "gap > humidity * 100":                 steps + "extract(epoch FROM gap) > humidity * 100",
+		steps + "age = 86400":                          steps + "age = interval '1 day'",
+		steps + "age IN (3600, 90000, NULL)":           steps + "age IN ('1 hour', '25 hours')",
+		steps + "age IN (SELECT 3600)":                 steps + "age = '1 hour'",
+		steps + "nullif(age, 0) IS NULL":               steps + "age IS NULL OR age = '0 seconds'",
+		steps + "gap + interval '1 day' > 86400 + 600": steps + "gap > '10 minutes'",
+	} {
+		wantSameRows(t, f, text, plain)
+	}
+
+	for _, mistake := range []string{"humidity > interval '1 hour'", "time::time > 600", "time > 600"} {
+		if _, _, err := runPostgresDialect(t, f, steps+mistake, &sql.Postgres{}); err == nil {
+			t.Errorf("%s is not refused", mistake)
+		}
+	}
+}
