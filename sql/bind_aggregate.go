@@ -142,9 +142,21 @@ func (b *binder) countValues(r *relation) {
 		isSuch := func(x syntax.Expr) bool { return syntax.IsAggregateCall(x) && match(x.(*syntax.Call)) }
 		return r.has(isSuch) || syntax.ContainsExpr(k.having, isSuch)
 	}
-	if b.err != nil || k.streams || !has(func(f *syntax.Call) bool { return countsValues(f) && !syntax.EqualNames(f.Name, "COUNT") }) {
+	needsCounts := func(f *syntax.Call) bool { return countsValues(f) && !syntax.EqualNames(f.Name, "COUNT") }
+	if b.err != nil || k.streams || !has(needsCounts) {
 		return
 	}
+
+	if !has(func(f *syntax.Call) bool { return needsCounts(f) && !b.isPlainMode(f) }) {
+		has(func(f *syntax.Call) bool {
+			if needsCounts(f) {
+				b.rankByOccurrences(f)
+			}
+			return false // so that all calls are visited
+		})
+		return
+	}
+
 	c := &valueCounter{binder: b, rows: k, counts: relation{block: k}, above: b.newBlock(k.pos, nil), operands: map[string]syntax.Expr{}}
 	top, lift := b.newBlock(k.pos, c.above), b.aboveGroups(k, c.aggregate)
 	for _, g := range k.group {
@@ -160,6 +172,32 @@ func (b *binder) countValues(r *relation) {
 	for i, count := range c.counts.columns {
 		c.above.exports[i].Expr = count.x
 	}
+}
+
+// occurrences is the name of a call that stands for how often a value has occurred in its group. It can only be the
+// first sort key of TopOne.
+const occurrences = "(occurrences)"
+
+func isOccurrences(x syntax.Expr) bool {
+	f, ok := x.(*syntax.Call)
+	return ok && f.Name == occurrences
+}
+
+// isPlainMode reports whether a call is a mode() whose values have one type, and the order of group keys. The engine
+// computes such a mode in one pass, without a valueCounter.
+func (b *binder) isPlainMode(f *syntax.Call) bool {
+	t := b.types[f.Args[0]]
+	isScalar := t.IsNumber() || t.IsText() || t.IsTime()
+	return b.postgres && syntax.EqualNames(f.Name, syntax.Mode) && (isScalar || t == syntax.TypeBoolean)
+}
+
+// rankByOccurrences turns a call of mode() into the form that the compiler takes for [windows.MostFrequent].
+func (b *binder) rankByOccurrences(f *syntax.Call) {
+	byCount := syntax.Order{X: syntax.CallOf(f.Pos, occurrences), Desc: true}
+	byValue := syntax.Order{X: b.shared(f.Args[0]), Desc: f.Over.Order[0].Desc}
+
+	f.Name = "TopOne"
+	f.Over = &syntax.OverClause{Pos: f.Pos, Within: true, Order: []syntax.Order{byCount, byValue}}
 }
 
 // aggregate returns what stands for an aggregate after the values have been counted, and nil for any other node.

@@ -17,6 +17,10 @@ func (c *compiler) list(x *syntax.Call, name string) (code, error) {
 	if x.Over != nil {
 		order = x.Over.Order
 	}
+	if len(order) == 2 && isOccurrences(order[0].X) {
+		return c.single(x, x.Args[0], windows.Aggregate{Kind: windows.MostFrequent, Desc: order[1].Desc})
+	}
+
 	switch name {
 	case "COLLECT":
 		a = windows.Aggregate{Kind: windows.Collect}

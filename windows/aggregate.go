@@ -21,6 +21,7 @@ const (
 	Lowest           // array of the lowest values
 	ApproxDistinct   // the number of different values, within a few percent
 	ApproxPercentile // of the numbers, within 1 % of its value
+	MostFrequent     // the value that came most often; Desc breaks ties
 	Collect          // array of all values in order, MaxListed at most
 
 	// These need rows in the order of time, so only keyed.Held computes them.
@@ -31,7 +32,7 @@ const (
 )
 
 var aggregateNames = [...]string{"COUNT(*)", "COUNT", "SUM", "AVG", "MIN", "MAX", "STDEV", "STDEVP", "VAR", "VARP",
-	"COUNT(DISTINCT)", "PERCENTILE_CONT", "PERCENTILE_DISC", "LOWEST", "APPROX_COUNT_DISTINCT", "APPROX_PERCENTILE", "COLLECT",
+	"COUNT(DISTINCT)", "PERCENTILE_CONT", "PERCENTILE_DISC", "LOWEST", "APPROX_COUNT_DISTINCT", "APPROX_PERCENTILE", "MODE", "COLLECT",
 	"TIME_AVG", "TIME_WHEN", "INCREASE", "LASTVALUE"}
 
 func (k AggregateKind) String() string { return aggregateNames[k] }

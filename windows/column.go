@@ -15,6 +15,8 @@ type column struct {
 	sets   bool
 	bags   bool // the multiset keeps its numbers in a [numberBag]
 	recent recentNumbers
+	// countsRepeats says that an aggregate needs to know how often each value came.
+	countsRepeats bool
 	// unquotes and numbersFirst: see [Aggregate].
 	unquotes, numbersFirst bool
 	// legacy and reorder: see [Operator.SetLegacy].
@@ -114,11 +116,14 @@ func columnsOf(aggs []Aggregate) []column {
 		case Max:
 			cols[c].parts |= partMax
 			cols[c].text, cols[c].unquotes, cols[c].numbersFirst = a.Text, a.Unquotes, a.NumbersFirst
-		case CountDistinct, PercentileCont, PercentileDisc, Lowest, Collect, ApproxDistinct, ApproxPercentile:
+		case CountDistinct, PercentileCont, PercentileDisc, Lowest, Collect, ApproxDistinct, ApproxPercentile, MostFrequent:
 			cols[c].keep(a)
 		}
 		if a.Kind.Numeric() {
 			cols[c].numeric |= 1 << i
+		}
+		if a.Kind.Numeric() || a.Kind == MostFrequent {
+			cols[c].countsRepeats = true
 		}
 		if a.Kind == Min || a.Kind == Max {
 			cols[c].ordered |= 1 << i

@@ -33,6 +33,8 @@ func (m *multiset) result(f *finisher, quoted bool) (Value, error) {
 		return BigintOf(int64(len(m.values) + m.bag.distinct())), nil
 	case Lowest, Collect:
 		return m.list(f)
+	case MostFrequent:
+		return m.mostFrequent(f.desc), nil
 	}
 	values, n := m.numbers(quoted && m.form == nil)
 	numberAt := func(place uint64) Value { return at(values, place) }

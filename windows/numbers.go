@@ -44,6 +44,17 @@ func (n *Numbers) at(i int32) Value {
 	return FloatOf(n.Floats[i])
 }
 
+// pair returns a number for a group and the text or the bit of a record. It is never 0.
+func (n *Numbers) pair(group, i int32) uint64 {
+	pair := uint64(group+1) << 32
+	if n.Kind == String {
+		pair |= uint64(n.Codes[i])
+	} else if hasBit(n.Marked, i) {
+		pair++
+	}
+	return pair
+}
+
 // KeepWide prepares a new operator for AddRuns. Its rows then always have the widest layout, so its memory
 // does not depend on the order in which groups and values are added.
 func (o *Operator) KeepWide() { o.sh.lowest = o.sh.widest() }
@@ -86,6 +97,9 @@ func (o *Operator) AddRuns(runs []Run, args []Numbers) {
 				words[int(r.Group)*stride] += n.count(r)
 			}
 			continue
+		case (n.Kind == String || n.Kind == Bit) && c.countsRepeats:
+			c.countCodes(words, stride, runs, n, t)
+			continue
 		case n.Kind == String || n.Kind == Bit:
 			c.addCodes(words, stride, runs, n, t)
 			continue
@@ -119,12 +133,7 @@ func (c *column) addCodes(words []uint64, stride int, runs []Run, n *Numbers, t 
 				i += int32(same)
 				repeats += uint64(same)
 			}
-			pair := uint64(r.Group+1) << 32
-			if n.Kind == String {
-				pair |= uint64(n.Codes[i])
-			} else if hasBit(n.Marked, i) {
-				pair++
-			}
+			pair := n.pair(r.Group, i)
 			if seen := &recent[uint8(pair)+uint8(r.Group)*17]; *seen == pair {
 				repeats++
 			} else {
@@ -155,7 +164,7 @@ func (c *column) keepNumbers(w []uint64, n *Numbers, r Run, t *texts) {
 	if c.bags && n.Kind == Float && n.Present == nil {
 		m := c.ownMultiset(w, t)
 		t.bytes -= m.bag.bytes()
-		if c.numeric == 0 && r.To-r.From >= leastFiltered {
+		if !c.countsRepeats && r.To-r.From >= leastFiltered {
 			i += c.recent.addNew(m.ownBag(), n.Floats[i:r.To])
 		} else {
 			i += m.ownBag().addFloats(n.Floats[i:r.To])
@@ -163,7 +172,7 @@ func (c *column) keepNumbers(w []uint64, n *Numbers, r Run, t *texts) {
 		t.bytes += m.bag.bytes()
 	}
 	for ; i < r.To; i++ {
-		isRepeat := c.numeric == 0 && n.Kind != Float && i > r.From && n.Ints[i] == n.Ints[i-1] && n.has(i-1)
+		isRepeat := !c.countsRepeats && n.Kind != Float && i > r.From && n.Ints[i] == n.Ints[i-1] && n.has(i-1)
 		if n.has(i) && !isRepeat {
 			v := n.at(i)
 			c.keepValue(w, &v, t)

@@ -158,9 +158,10 @@ func (c *column) result(f *finisher, m mode, w []uint64, t *texts) (Value, error
 		return c.extreme(m, w, c.narrow.max, c.wide.max, metaMaxShift, t), nil
 	case Sum, Avg:
 		return c.total(m, w).value(f)
-	case CountDistinct, PercentileCont, PercentileDisc, Lowest, Collect, ApproxDistinct, ApproxPercentile:
+	case CountDistinct, PercentileCont, PercentileDisc, Lowest, Collect, ApproxDistinct, ApproxPercentile, MostFrequent:
 		v, err := c.multisetOf(w, t).result(f, !c.legacy)
-		if f.kind == PercentileDisc && w[2]&metaFloat != 0 && !c.legacy {
+		givesValue := f.kind == PercentileDisc || f.kind == MostFrequent
+		if givesValue && w[2]&metaFloat != 0 && !c.legacy {
 			v = exactFloat(v) // the multiset has one entry for 8 and 8.0
 		}
 		return v, err
