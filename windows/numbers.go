@@ -65,12 +65,11 @@ func (o *Operator) Group(ts Tick, key []byte, floats KeyFloats) (group int32, is
 	if o.cur == nil || ts <= o.cur.lo || ts > o.cur.hi {
 		o.enter(ts, 0)
 	}
-	row := -1
-	if n, _, known := o.keys.find(key); known { // rowFor would take a row without records for a new row
-		row = o.cur.index.find(o.cur.rows.keys, n)
-	}
-	if row < 0 {
-		row, isNew = o.rowFor(o.cur, key)
+
+	n := o.keys.intern(key)
+	row := o.cur.index.find(o.cur.rows.keys, n)
+	if row < 0 { // rowOf would also take a row without records for a new row
+		row, isNew = o.rowOf(o.cur, n)
 	}
 	o.cur.rows.row(row)[0] |= uint64(floats.bits) << countBits
 	return int32(row), isNew
@@ -210,8 +209,11 @@ func addSumRuns(words []uint64, stride int, runs []Run, floats []float64) {
 		at, count := int(r.Group)*stride, uint64(r.To-r.From)
 		w := words[at : at+5 : at+5]
 		sum, lost := f64(w[3]), f64(w[4])
-		for _, x := range floats[r.From:r.To] {
-			sum, lost = addTo(sum, lost, x)
+		sum, lost = addTo(sum, lost, floats[r.From])
+		if count > 1 {
+			for _, x := range floats[r.From+1 : r.To] {
+				sum, lost = addTo(sum, lost, x)
+			}
 		}
 		w[0], w[1], w[2], w[3], w[4] = w[0]+count, w[1]+count, w[2]|metaFloat, u64(sum), u64(lost)
 	}

@@ -243,6 +243,11 @@ func (o *Operator) rowFor(s *slice, key []byte) (row int, isNew bool) {
 	if !ok {
 		n = o.keys.add(key, hash)
 	}
+	return o.rowOf(s, n)
+}
+
+// rowOf is rowFor for the number of a key.
+func (o *Operator) rowOf(s *slice, n uint32) (row int, isNew bool) {
 	if row = s.index.find(s.rows.keys, n); row >= 0 {
 		if s.rows.words[row*s.rows.lay.stride] != 0 {
 			return row, false

@@ -58,6 +58,9 @@ func (o *Operator) Merge(pos int64, ts Tick, key, partial []byte) (Outcome, erro
 	if len(partial) > 0 && partial[0] == furtherVersion {
 		return o.mergeFurther(pos, ts, key, partial)
 	}
+	if len(partial) > 0 && partial[0] == batchVersion && o.opt.Finite {
+		return o.mergeBatch(pos, ts, partial)
+	}
 	in := &o.incoming
 	if err := o.sh.decodePartial(in, partial); err != nil {
 		return Outcome{}, err

@@ -26,7 +26,7 @@ import (
 // mode is the narrowest that the row allows by itself, whatever the slice has for
 // the sake of other groups: the bytes follow from the records of the group alone.
 //
-// Components are append-only: a new one takes a new version.
+// Components are append-only: a new one takes a new version. Version 4 is that of a batch.
 const (
 	furtherVersion = 3
 

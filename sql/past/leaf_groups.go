@@ -55,7 +55,7 @@ func (l *leaf) aggregate() error {
 	// A flush affects the last digits of sums. So a row that vector loops could also take counts only as it
 	// would there: as a record, and if it begins a group.
 	if l.plan == nil || l.groups.OpenKeys() > before {
-		l.unchecked += groupBytes(w.key)
+		l.unchecked += l.groupBytes(w.key)
 	}
 	for i := range l.values {
 		switch v := &l.values[i]; {
@@ -69,7 +69,19 @@ func (l *leaf) aggregate() error {
 	return l.flushIfFull(1)
 }
 
-func groupBytes(key []byte) int { return 64 + len(key) }
+// reusesGroups reports whether the leaf keeps its emptied groups for the next part.
+//
+// Which parts a worker has scanned before is chance, and must not decide when the groups are flushed. So neither the
+// size of the groups nor the time of its check may depend on the groups that are kept.
+func (l *leaf) reusesGroups() bool { return l.plan != nil && l.q.Total }
+
+// groupBytes returns what a new group adds to leaf.unchecked.
+func (l *leaf) groupBytes(key []byte) int {
+	if l.reusesGroups() && len(key) <= windows.MaxKeptKey { // leaf.checkRecords bounds such groups
+		return 0
+	}
+	return 64 + len(key)
+}
 
 // Room implements vectors.Host. It returns the number of records after which the size of the groups is checked.
 func (l *leaf) Room() int {
@@ -86,10 +98,18 @@ func (l *leaf) flushIfFull(records int) error {
 		return nil
 	}
 	l.unchecked, l.uncheckedRecords = 0, 0
-	if l.groups.StateBytes() < l.maxBytes*2/3 { // sorting the groups takes memory too
+	if !l.isFull() {
 		return nil
 	}
 	return l.Flush()
+}
+
+func (l *leaf) isFull() bool {
+	limit := l.maxBytes * 2 / 3 // sorting the groups takes memory too
+	if l.reusesGroups() {
+		return l.groups.Fills(limit)
+	}
+	return l.groups.StateBytes() >= limit
 }
 
 // Find implements vectors.Host.
@@ -104,7 +124,7 @@ func (l *leaf) Find(after windows.Tick, tuple []byte, floats windows.KeyFloats) 
 	w.key = append(w.key, tuple...)
 	group, isNew := l.groups.Group(groupTime, w.key, floats)
 	if isNew {
-		l.unchecked += groupBytes(w.key)
+		l.unchecked += l.groupBytes(w.key)
 	}
 	return group, nil
 }
@@ -121,9 +141,22 @@ func (l *leaf) SawNumber(arg int) { l.q.ConfirmNumber(l.env, arg) }
 // Flush turns the groups into a run of partial aggregates.
 func (l *leaf) Flush() error {
 	w, groups := l.w, l.groups
-	if l.dropGroups(); groups == nil {
+	if groups == nil || groups.IsEmpty() {
+		l.dropGroups()
 		return nil
 	}
+
+	if l.q.Total && groups.FitsBatches() {
+		err := l.writeBatches(groups)
+		if l.reusesGroups() {
+			groups.EmptyGroups(l.maxBytes / 3)
+		}
+		l.dropGroups()
+		return err
+	}
+
+	l.dropGroups()
+	groups.SkipEmptyGroups()
 	return w.input.write(func(add func(key, value []byte) error) error {
 		return groups.Fire(groupTime+1, func(r *windows.Result) error {
 			group := r.Key
@@ -139,9 +172,33 @@ func (l *leaf) Flush() error {
 	})
 }
 
+// writeBatches is Flush for the groups of a total, which need no order. Each entry has many of them.
+func (l *leaf) writeBatches(groups *windows.Operator) error {
+	w := l.w
+	w.key = binary.BigEndian.AppendUint16(appendTime(w.key[:0], windows.Unset), l.index)
+
+	return w.input.write(func(add func(key, value []byte) error) error {
+		return groups.Batches(func(batch []byte) error {
+			w.text = append(appendField(w.text[:0], nil), batch...)
+			return add(w.key, w.text)
+		})
+	})
+}
+
+// dropGroups frees the groups, unless they have been emptied.
 func (l *leaf) dropGroups() {
-	l.groups, l.unchecked, l.uncheckedRecords = nil, 0, 0
-	if l.vectors != nil {
+	l.unchecked, l.uncheckedRecords = 0, 0
+
+	isKept := l.groups != nil && l.groups.IsEmpty()
+	if !isKept {
+		l.groups = nil
+	}
+
+	switch {
+	case l.vectors == nil:
+	case isKept:
+		l.vectors.KeepGroups()
+	default:
 		l.vectors.ForgetGroups()
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/features/history/rowfile"
 	"github.com/gemello/gemello/features/history/shred"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql/past"
 )
 
 // changingFiles returns files whose keys have the same bits or codes for different values. The files also lack some
@@ -33,6 +34,31 @@ func changingFiles(t *testing.T) *typedTable {
 		table.files.add(t, &rows, &shred.Registry{}, false)
 	}
 	return table
+}
+
+func TestGroupsThatLastFromFileToFileGiveTheRowsOfPayloads(t *testing.T) {
+	t.Parallel()
+	table := changingFiles(t)
+	payloads := &files{list: table.files.list, ignoresColumns: true}
+
+	for _, text := range []string{
+		"SELECT t, 100 / t AS ratio, COUNT(*) AS n, AVG(serial) AS mean FROM devices GROUP BY t",
+		"SELECT t, fw, serial, door, COUNT(*) AS n FROM devices GROUP BY t, fw, serial, door",
+		"SELECT deviceId, serial, MAX(x) AS top FROM devices WHERE t > 1 GROUP BY deviceId, serial",
+		"SELECT serial, STDEV(t) AS spread FROM devices GROUP BY serial, TumblingWindow(hour, 2)",
+	} {
+		q, err := past.Compile(text, past.CompileOptions{})
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		for _, workers := range []int{1, 3} {
+			o := past.Options{To: start + 48*3600_000, Workers: workers}
+			if difference := firstDifference(t, q, o, &table.files, payloads); difference != "" {
+				t.Errorf("%s, with %d workers: %s", text, workers, difference)
+			}
+		}
+	}
 }
 
 func TestAModeNeedsNoWindowFunction(t *testing.T) {

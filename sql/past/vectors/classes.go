@@ -61,14 +61,24 @@ func (c *classes) splitAll(nodes []*node, values []*vector, rows *rowSet) {
 
 // split divides the classes of some rows by the values of a vector.
 func (c *classes) split(v *vector, rows *rowSet) {
-	switch v.kind {
-	case windows.Float:
-		splitBy(c, unsafe.Slice((*int64)(unsafe.Pointer(unsafe.SliceData(v.floats))), len(v.floats)))
-	case windows.Bigint, windows.Datetime:
-		splitBy(c, v.ints)
-	case coded:
+	if v.hasWords() {
+		splitBy(c, v.words())
+	} else if v.kind == coded {
 		splitBy(c, v.codes)
 	}
+	c.splitFlags(v, rows)
+}
+
+// words returns the bits of the numbers or times in a vector.
+func (v *vector) words() []int64 {
+	if v.kind == windows.Float {
+		return unsafe.Slice((*int64)(unsafe.Pointer(unsafe.SliceData(v.floats))), len(v.floats))
+	}
+	return v.ints
+}
+
+// splitFlags divides the classes of some rows by whether their values in a vector are present, and marked.
+func (c *classes) splitFlags(v *vector, rows *rowSet) {
 	for _, set := range [...]*rowSet{&v.present, &v.marked} {
 		inside := both(set, rows)
 		if inside == *rows || inside.IsEmpty() {
@@ -93,13 +103,18 @@ func (t *classTable) clear() {
 // shortRun is the length below which a run is cut into rows, because the processor could not predict where it ends.
 const shortRun = 4
 
-func splitBy[T int32 | int64](c *classes, words []T) {
-	c.clear()
+// cut leaves only one word in each run.
+func cut[T int32 | int64](c *classes, words []T) {
 	if len(c.runs) < len(words)/shortRun {
 		c.runs, c.spare = cutRuns(c.spare, c.runs, words), c.runs
 	} else if slices.ContainsFunc(c.runs, func(r windows.Run) bool { return r.To > r.From+1 }) {
 		c.runs, c.spare = cutRows(c.spare[:0], c.runs...), c.runs
 	}
+}
+
+func splitBy[T int32 | int64](c *classes, words []T) {
+	c.clear()
+	cut(c, words)
 	c.firsts = c.firsts[:0]
 	runs, slots, epoch := c.runs, c.slots, c.epoch
 	for i := range runs {
@@ -148,8 +163,13 @@ func cutRuns[T int32 | int64](cut, runs []windows.Run, words []T) []windows.Run 
 // cutRows appends a run for each row of some runs.
 func cutRows(cut []windows.Run, runs ...windows.Run) []windows.Run {
 	for _, r := range runs {
-		for row := r.From; row < r.To; row++ {
-			cut = append(cut, windows.Run{Group: r.Group, From: row, To: row + 1})
+		before, count := len(cut), int(r.To-r.From)
+		cut = slices.Grow(cut, count)[:before+count]
+
+		rows := cut[before:]
+		for i := range rows {
+			row := r.From + int32(i)
+			rows[i] = windows.Run{Group: r.Group, From: row, To: row + 1}
 		}
 	}
 	return cut

@@ -9,13 +9,29 @@ import (
 type grouper struct {
 	pending []windows.Run // by class; those that have not been added
 	groups  []int32       // by class; noGroup until the class is first used
+	lasting lastingClasses
 	tuple   []byte
+
+	withFloats []int32 // the classes that have given their groups [windows.KeyFloats]
+	isOneClass bool    // the passing rows of the current page are known to have one group
 }
 
 const noGroup = -1
 
 // ForgetGroups must be called when the groups have been flushed.
-func (l *Leaf) ForgetGroups() { fill(l.groups, noGroup) }
+func (l *Leaf) ForgetGroups() {
+	fill(l.groups, noGroup)
+	l.withFloats = l.withFloats[:0]
+}
+
+// KeepGroups must be called when the groups have lost their records, but kept their numbers. They have also lost their
+// [windows.KeyFloats], so a class that has those must find its group again.
+func (l *Leaf) KeepGroups() {
+	for _, class := range l.withFloats {
+		l.groups[class] = noGroup
+	}
+	l.withFloats = l.withFloats[:0]
+}
 
 // Add aggregates the remaining rows before a single row, and skips that row.
 func (l *Leaf) Add(single int) error {
@@ -50,9 +66,16 @@ func (l *Leaf) addRuns(before int32) (err error) {
 	var rest windows.Run
 	n, records := 0, int32(0)
 	for ; n < len(runs) && runs[n].From < before && records < room; n++ {
+		known := placeKnownRows(runs[n:min(len(runs), n+int(room-records))], groups, before)
+		if known > 0 {
+			n += known - 1
+			records += int32(known)
+			continue
+		}
+
 		r := &runs[n]
 		if groups[r.Group] == noGroup {
-			groups[r.Group], err = l.findGroup(r.From)
+			groups[r.Group], err = l.findGroup(r.Group, r.From)
 			if err != nil {
 				return err
 			}
@@ -74,13 +97,30 @@ func (l *Leaf) addRuns(before int32) (err error) {
 	return err
 }
 
-func (l *Leaf) findGroup(row int32) (int32, error) {
+// placeKnownRows is addRuns for the first runs that are one row with a known group. It returns their number.
+func placeKnownRows(runs []windows.Run, groups []int32, before int32) int {
+	for i := range runs {
+		r := &runs[i]
+		group := groups[r.Group]
+		if group == noGroup || r.To != r.From+1 || r.To > before {
+			return i
+		}
+		r.Group = group
+	}
+	return len(runs)
+}
+
+func (l *Leaf) findGroup(class, row int32) (int32, error) {
 	var floats windows.KeyFloats
 	l.tuple = l.tuple[:0]
 	for _, key := range l.keyValues {
 		v := key.at(int(row))
 		floats.Note(&v)
 		l.tuple = windows.AppendTuple(l.tuple, v)
+	}
+
+	if floats.Any() {
+		l.withFloats = append(l.withFloats, class)
 	}
 	return l.host.Find(l.slicer.start(row), l.tuple, floats)
 }
