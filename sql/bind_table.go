@@ -52,7 +52,9 @@ func (b *binder) scan(item *syntax.SourceItem) *relation {
 		}
 		add(Column{Name: syntax.MeasuredText, Type: syntax.TypeTimestamp, Path: []string{syntax.MeasuredColumn}}, true)
 		if source != DevicesSource {
-			add(Column{Name: syntax.StateColumn, Type: syntax.TypeText}, true)
+			for _, c := range LabelColumns() {
+				add(c, true)
+			}
 		}
 	}
 	if b.postgres {

@@ -48,8 +48,10 @@ type Envelope struct {
 	Measured windows.Tick
 	// WindowEnd is the time in the label of a window's row, or 0. Only pipelines use it.
 	WindowEnd windows.Tick
-	// State is the column $state of a window's row, or "". Only queries over the past use it.
-	State string
+	// State is the column $state of a window's row, or "". If it is set, Period has the row's $start and $end.
+	// Only queries over the past use the two.
+	State  string
+	Period windows.Span
 	// Share is the part of its record's text that an event has, if the record holds several
 	// events, and 0 otherwise. The event gets that part of the work that a record may take.
 	Share float64
@@ -79,7 +81,10 @@ const (
 	// queries with SELECT * must stay the same.
 	builtinHubCreated
 	builtinMeasured // no member of IoTHub, and not a part of *
-	builtinState    // likewise; only in the topics of a query over the past
+	// The columns of a label are not a part of * either. Only the topics of a query over the past have them.
+	builtinState
+	builtinStart
+	builtinEnd
 )
 
 var builtinNames = map[builtin]string{
@@ -98,6 +103,8 @@ var builtinNames = map[builtin]string{
 	builtinHubCreated:     "CreationTimeUtc",
 	builtinMeasured:       syntax.MeasuredText,
 	builtinState:          syntax.StateColumn,
+	builtinStart:          syntax.StartColumn,
+	builtinEnd:            syntax.EndColumn,
 }
 
 // Builtin is a column that the hub supplies beside the fields of the payload.
@@ -177,6 +184,14 @@ func (e *Envelope) column(b builtin) windows.Value {
 		return windows.DatetimeOf(e.Time())
 	case builtinState:
 		return textOrNull(e.State)
+	case builtinStart:
+		if e.State != "" {
+			return windows.DatetimeOf(e.Period.After)
+		}
+	case builtinEnd:
+		if e.State != "" {
+			return windows.DatetimeOf(e.Period.Until)
+		}
 	case builtinHub:
 		o := &windows.Object{}
 		for _, m := range [...]builtin{builtinHubMessage, builtinHubCorrelation, builtinHubDevice,

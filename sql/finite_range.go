@@ -222,6 +222,10 @@ func (t *timeConditions) compared(subject, bound syntax.Expr, lower bool) Earlie
 	if at = max(at-late, windows.MinTick); !lower {
 		at = windows.MinTick
 	}
+	if f, _ := t.fieldBelow(source); f != nil && f.builtin >= builtinStart { // a period ends at or after its start
+		return Earliest{at, at, windows.Unset}
+	}
+
 	switch t.clockOf(source) {
 	case arrivalClock: // a late upload can have any earlier time of measurement
 		t.c.q.comparesArrival = true

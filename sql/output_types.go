@@ -67,7 +67,7 @@ func (q *Query) HasFixedColumns() bool {
 
 // kind returns the type of a built-in column.
 func (b builtin) kind() windows.Kind {
-	if b == builtinHubCreated {
+	if b == builtinHubCreated || b >= builtinStart {
 		return windows.Datetime
 	}
 	v := (&Envelope{}).column(b)

@@ -28,8 +28,8 @@ func (c *compiler) resolve(x *syntax.ColumnRef) (field, error) {
 	if path[0] == syntax.MeasuredColumn {
 		return c.measuredField(x, path)
 	}
-	if c.isState(path) {
-		return field{path: path, builtin: builtinState}, nil
+	if b := c.labelColumn(path); b != noBuiltin {
+		return field{path: path, builtin: b}, nil
 	}
 	if c.devices && !c.bound && syntax.EqualNames(path[0], "payload") {
 		return field{path: path[1:]}, nil

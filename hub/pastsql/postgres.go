@@ -96,8 +96,8 @@ func sourceOf(ctx context.Context, s Service, user users.User, name string) (str
 // for all records that exist, so it needs no warning that there are no older records.
 func HasStart(q *past.Query) bool {
 	return slices.ContainsFunc(sql.Leaves(q.Plans), func(leaf *sql.Query) bool {
-		arrival, measured := sql.Bounds([]*sql.Query{leaf}, true)
-		return arrival.First() > 0 || measured.First() > 0
+		b := sql.BoundsOf([]*sql.Query{leaf}, true)
+		return b.Arrival.First() > 0 || b.Measured.First() > 0
 	})
 }
 

@@ -110,8 +110,8 @@ type Request struct {
 	Values      func(row []windows.Value) error
 	Warn        func(warning.Coded)
 	Progress    func(past.Progress)
-	// WholeWindows is [past.Options.WholeWindows].
-	WholeWindows bool
+	// FromCondition is [past.Options.FromCondition].
+	FromCondition bool
 	// Memo, if it is not nil, has the work of the query's earlier runs, by users with the same devices.
 	Memo *past.Memo
 }

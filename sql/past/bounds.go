@@ -1,8 +1,6 @@
 package past
 
 import (
-	"slices"
-
 	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
@@ -11,30 +9,37 @@ import (
 	"github.com/gemello/gemello/windows"
 )
 
+// boundsOf returns the times outside of which a query needs no record of a source.
+func (q *Query) boundsOf(source string, o *Options) sql.Bounds {
+	// HOLD and DEDUPLICATE BY need the records before the range, and Sparkplug needs the births.
+	if q.readsBefore(source) > 0 || q.payload.Format == pipeline.Sparkplug || source == syntax.TwinsSource {
+		return sql.Bounds{Arrival: windows.AllTime(), Measured: windows.AllTime()}
+	}
+	return sql.BoundsOf(q.leavesOf(source), o.Measured)
+}
+
 // narrowFilter is Query.filter without the times that WHERE rejects anyway, so that a condition on the time
 // selects the files.
 func (q *Query) narrowFilter(source string, o *Options) history.Filter {
 	if o.replay != nil {
 		return o.replay.filter(q, source)
 	}
-	// HOLD and DEDUPLICATE BY need the records before the range, and Sparkplug needs the births.
-	if q.readsBefore(source) > 0 || q.payload.Format == pipeline.Sparkplug || source == syntax.TwinsSource {
-		return q.filter(source, o)
+
+	b, times := q.boundsOf(source, o), q.recordTimes(o)
+	if o.Measured && !b.Measured.Covers(windows.AllTime()) {
+		from, to := within(times.FromMillis(), times.ToMillis(), b.Measured)
+		times = times.Common(windows.SpanOfMillis(from, to))
 	}
-	leaves := slices.DeleteFunc(slices.Clone(q.leaves), func(l *sql.Query) bool { return l.Source != source })
-	arrival, measured := sql.Bounds(leaves, o.Measured)
-	narrowed := *o
-	if o.Measured {
-		narrowed.From, narrowed.To = within(o.From, o.To, measured)
-	}
-	f := q.filter(source, &narrowed)
-	f.From, f.To = within(f.From, f.To, arrival)
-	if !o.Measured && !measured.Covers(windows.AllTime()) {
-		from, to := within(0, all, measured)
+
+	f := q.filter(source, times, o.Measured)
+	f.From, f.To = within(f.From, f.To, b.Arrival)
+	if !o.Measured && !b.Measured.Covers(windows.AllTime()) {
+		from, to := within(0, all, b.Measured)
 		wanted := MeasuredFilter(from, to)
 		f.From, f.Measured = min(max(f.From, wanted.From), f.To), wanted.Measured
 	}
-	if narrowed.From == narrowed.To {
+
+	if times.IsEmpty() {
 		f.To = f.From
 	}
 	return f

@@ -78,7 +78,7 @@ func (g *graph) dropDuplicates() error {
 			g.reject(remark.Event{Kind: remark.Kind(kind), Cause: errkind.Kind(rest[0]), Text: string(rest[1:]), Arrival: arrival}, string(sender))
 			return nil
 		}
-		if g.run.q.lookback[leaf] > 0 && arrival >= tickOf(g.run.o.From) {
+		if g.run.q.lookback[leaf] > 0 && arrival >= g.run.start {
 			g.oldest = min(g.oldest, timeOf(key))
 		}
 		return g.input.add(key, value)

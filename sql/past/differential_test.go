@@ -102,7 +102,8 @@ func TestRowsAreThoseOfAPipeline(t *testing.T) {
 					want = append(want, string(row.Value))
 				}
 				reader := &historytest.Reader{Sources: map[string][][]history.Row{history.Devices: overlappingParts(r, rows)}}
-				got := runQuery(t, d.Query, Options{Reader: reader, Workers: 1})
+				const from, to = t0 - 1, t0 + 24*3600_000 // a record at t0 belongs to the window that ends there
+				got := runQuery(t, d.Query, Options{Reader: reader, Workers: 1, From: from, To: to})
 				if got.err != nil || !slices.Equal(slices.Sorted(slices.Values(got.rows)), slices.Sorted(slices.Values(want))) {
 					t.Fatalf("seed %d: %s: %v\n got %v\nwant %v", seed, d.Query, got.err, got.rows, want)
 				}
@@ -110,7 +111,7 @@ func TestRowsAreThoseOfAPipeline(t *testing.T) {
 					t.Errorf("seed %d: %s: %d bad records, but %d dead letters", seed, d.Query, got.stats.BadRecords, len(result.Refused))
 				}
 				for _, o := range []Options{{Workers: 4}, {MaxMemory: 512 << 10, ScratchDir: t.TempDir()}} {
-					o.Reader = reader
+					o.Reader, o.From, o.To = reader, from, to
 					if again := runQuery(t, d.Query, o); again.err != nil || !slices.Equal(again.rows, got.rows) {
 						t.Fatalf("seed %d: %s with %+v: %v\n got %v\nwant %v", seed, d.Query, o, again.err, again.rows, got.rows)
 					}

@@ -6,22 +6,26 @@ import (
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/windows"
 )
 
-// filter returns the rows and columns of a source that the query needs.
-func (q *Query) filter(source string, o *Options) history.Filter {
-	from, to := o.From, o.To
+// filter returns the rows and columns of a source that the query needs for some times. measured is
+// [Options.Measured].
+func (q *Query) filter(source string, times windows.Span, measured bool) history.Filter {
+	var needs sql.Needs
+	if before := q.readsBefore(source); before > 0 {
+		times, needs = times.Widen(before, 0), sql.NeedsArrival
+	}
+
+	from, to := arrivalsIn(times)
 	// The key is always read, because a warning about a bad record must name its device.
 	f := history.Filter{From: from, To: to, Columns: history.Key | history.Body}
-	var needs sql.Needs
 	if q.payload.Format == pipeline.Bytes || q.payload.Format == pipeline.Sparkplug {
-		needs = sql.NeedsProperties | sql.NeedsArrival | sql.NeedsPosition // these formats look at the envelope
+		needs |= sql.NeedsProperties | sql.NeedsArrival | sql.NeedsPosition // these formats look at the envelope
 	}
-	if before := q.readsBefore(source); before > 0 {
-		f.From, needs = min(from, (tickOf(from)-before).Millis()), needs|sql.NeedsArrival
-	}
-	if o.Measured {
-		f = MeasuredFilter(f.From, to)
+	if measured {
+		f = MeasuredFilter(times.Millis())
+		f.Measured = times
 		f.Columns |= history.Key | history.Body
 	}
 	if source == history.Devices {

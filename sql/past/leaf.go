@@ -66,7 +66,7 @@ func newLeaf(w *worker, q *sql.Query, maxBytes int) *leaf {
 		l.plan = plan
 	}
 	if l.from, l.start = windows.Unset, windows.Unset; plans.readsBefore(q.Source) > 0 && w.run.o.replay == nil {
-		l.start = tickOf(w.run.o.From)
+		l.start = w.run.start
 		l.from = l.start - plans.lookback[q]
 	}
 	l.each = func() error {
@@ -99,7 +99,7 @@ func (l *leaf) take() error {
 		}
 		env.Timestamp = min(max(t, windows.MinTick), windows.MaxTick)
 	}
-	if l.from < l.start && arrival >= l.start && len(l.copyKey) == 0 {
+	if l.from < l.start && !l.isEarly() && len(l.copyKey) == 0 {
 		l.w.part.oldest = min(l.w.part.oldest, env.Timestamp)
 	}
 	if !q.Applies() {
@@ -147,7 +147,7 @@ func (l *leaf) takeRow() error {
 	row.Time, row.Origin, row.Offset = env.Timestamp, e.Partition, sql.EventOffset(e.Offset, e.Event)
 	row.ID = stage.MixID(stage.MixID(uint64(e.Offset), uint64(e.Partition)), uint64(w.rows))
 	w.key, w.text = l.appendPlace(w.key[:0]), rowstore.AppendRow(w.text[:0], row)
-	if w.at < l.start {
+	if l.isEarly() {
 		w.text = append(w.text, 1) // any byte after the row marks it as early
 	}
 	if len(l.copyKey) > 0 {

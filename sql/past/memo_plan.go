@@ -125,8 +125,8 @@ func splitByMeasurement(whole history.Filter) (early, rest history.Filter) {
 	}
 
 	early, rest = whole, whole
-	early.Measured = early.Measured.WithToMillis(cut)
-	rest.Measured = rest.Measured.WithFromMillis(cut)
+	rest.Measured = whole.Measured.Common(windows.SpanOfMillis(cut, math.MaxInt64))
+	early.Measured.Until = rest.Measured.After
 	rest.From = MeasuredFilter(cut, whole.Measured.ToMillis()).From
 	return early, rest
 }

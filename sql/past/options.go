@@ -31,15 +31,16 @@ const (
 // Options configure one run of a query.
 type Options struct {
 	Reader history.Reader
-	// From and To limit the arrival time, in Unix milliseconds. From is included and To is not.
+	// From and To limit the arrival time, in Unix milliseconds. From is included and To is not, except as edges.go says.
 	From, To int64
 	// Measured makes $time take the place of the arrival time, in the range and as the time of events.
 	Measured bool
 	// ByArrival makes the rows of windows in a topic go by their arrival time too, instead of their window's
 	// time. It has no effect with Measured.
 	ByArrival bool
-	// WholeWindows selects the windows that end in (From, To], so a range on their edges has the windows within it.
-	WholeWindows bool
+	// FromCondition says that From was taken from a condition of the query. That condition then decides about the
+	// records at From.
+	FromCondition bool
 	// AllVersions reads topics as plain records, including the rows that are replaced or withdrawn.
 	AllVersions bool
 	// Limit, if it is positive, limits the rows as TOP does. See Stats.Truncated.

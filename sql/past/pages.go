@@ -81,7 +81,7 @@ func (w *worker) skipsPart() bool {
 func (r *pageReader) read(b *history.Batch) error {
 	labeled := r.w.part.info.Labels.Labeled > 0
 	r.page.Reset(b.Page)
-	r.page.Measured = r.w.run.o.Measured || (labeled && r.w.part.byWindow)
+	r.page.Measured = r.w.run.o.Measured || r.goesByWindow()
 	r.vectors = r.vectors[:0]
 	single, err := r.selectRows(&b.Selected)
 	if err != nil {
@@ -121,13 +121,18 @@ func (r *pageReader) read(b *history.Batch) error {
 	}
 }
 
+// goesByWindow reports whether the range has selected the rows of the current part by their windows.
+func (r *pageReader) goesByWindow() bool {
+	return r.w.part.info.Labels.Labeled > 0 && r.w.part.byWindow
+}
+
 // selectRows prepares the vector loops, and returns the selected rows that those loops do not take.
 func (r *pageReader) selectRows(selected *history.RowSet) (single history.RowSet, err error) {
 	if err := r.page.AddUnstored(&single); err != nil {
 		return single, err
 	}
 	rows := *selected
-	if r.w.run.o.Measured {
+	if r.w.run.o.Measured && !r.goesByWindow() { // otherwise, the table has selected the rows
 		if err := r.page.KeepMeasured(&rows, r.w.part.measured, r.timeMember, &single); err != nil {
 			return single, err
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/windows"
 )
 
 func readings() []history.Row {
@@ -133,7 +134,7 @@ func TestOnlyTheNeededDevicesAreRead(t *testing.T) {
 			t.Fatalf("%s: %v", query, err)
 		}
 		got := "all"
-		if keys := q.filter(q.Sources[0], &Options{To: 1}).Keys; keys != nil {
+		if keys := q.filter(q.Sources[0], windows.SpanOfMillis(0, 1), false).Keys; keys != nil {
 			got = strings.Join(keys, " ")
 		}
 		if got != want {

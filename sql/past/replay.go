@@ -148,7 +148,7 @@ func (p *Pipeline) Replay(ctx context.Context, o Options, wanted Replay) (Stats,
 
 // filter returns the records of a source that can have the wanted event times.
 func (r *replay) filter(q *Query, source string) history.Filter {
-	f, leaves := q.filter(source, &Options{}), q.leavesOf(source)
+	f, leaves := q.filter(source, windows.Span{}, false), q.leavesOf(source)
 	f.Columns |= history.Time | history.Partition | history.Offset
 	f.From, f.To = r.firstArrival().Millis(), math.MaxInt64
 	if q.payload.Format == pipeline.Sparkplug { // a birth can be of any age

@@ -49,7 +49,8 @@ type run struct {
 	q      *Query
 	o      *Options
 	shares shares
-	wanted int64 // rows of the result, including those of OFFSET and one beyond Options.Limit
+	start  windows.Tick // of the range: see edges.go
+	wanted int64        // rows of the result, including those of OFFSET and one beyond Options.Limit
 
 	stageInput
 	skip   int64           // rows that OFFSET has yet to drop
@@ -143,6 +144,7 @@ func (q *Query) runStage(ctx context.Context, options Options, input stageInput,
 		o.Measured = false
 	}
 	r := &run{q: q, o: o, shares: sharesOf(o), wanted: out.Top, skip: out.Skip, stageInput: input, skipped: map[string]bool{}}
+	r.start = max(q.recordTimes(o).First(), windows.MinTick)
 	if o.replay != nil { // a pipeline has no TOP
 		r.wanted = all
 	} else if o.Limit > 0 && o.Limit < r.wanted {
@@ -177,20 +179,20 @@ func (q *Query) runStage(ctx context.Context, options Options, input stageInput,
 		if q.payload.Format == pipeline.Sparkplug { // a skipped file could have the birth that holds for a later one
 			f.Measured = windows.Span{}
 		}
-		snapshot, byWindow, err := r.open(source, f, measured)
+		snapshot, byWindow, err := r.open(source, f)
 		if err != nil {
 			return Stats{}, err
 		}
 		defer snapshot.Close()
 		snapshots = append(snapshots, snapshot)
-		if byWindow {
-			r.stats.ByWindow, measured = true, r.windowEnds(source, measured)
-		}
+		r.stats.ByWindow = r.stats.ByWindow || byWindow
 		refresh.opened(source, f, snapshot)
 		for _, w := range snapshot.Warnings {
 			r.warn(w)
 		}
-		if r.wanted == 0 || f.From >= f.To || f.Keys != nil && len(f.Keys) == 0 {
+		hasNoTimes := f.From >= f.To && !byWindow
+		hasNoKeys := f.Keys != nil && len(f.Keys) == 0
+		if r.wanted == 0 || hasNoTimes || hasNoKeys {
 			continue
 		}
 		for _, p := range snapshot.Parts {

@@ -3,7 +3,6 @@ package past
 import (
 	"slices"
 
-	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/persistence/history/table"
 	"github.com/gemello/gemello/sql"
@@ -11,7 +10,6 @@ import (
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/doubts"
 	"github.com/gemello/gemello/windows/rowid"
-	"github.com/gemello/gemello/windows/rowid/newest"
 )
 
 // A topic is read as a table, unless Options.AllVersions is set. Package table selects the rows that have a
@@ -19,7 +17,7 @@ import (
 // of the arrival time as the row's timestamp, unless the user asks for the arrival time.
 
 // open opens a source. byWindow says that the source has rows which go by their windows.
-func (r *run) open(source string, f history.Filter, measured windows.Span) (s *history.Snapshot, byWindow bool, err error) {
+func (r *run) open(source string, f history.Filter) (s *history.Snapshot, byWindow bool, err error) {
 	if source == history.Devices || source == syntax.TwinsSource || r.o.AllVersions || r.wanted == 0 {
 		s, err = r.o.Reader.Open(r.ctx, source, f)
 		if err == nil && r.o.AllVersions { // the range then stands for the windows that end in it
@@ -29,64 +27,32 @@ func (r *run) open(source string, f history.Filter, measured windows.Span) (s *h
 	}
 	o := table.Options{MaxMemory: r.o.MaxMemory / 4, Pace: r.o.Pace} // the share of the workers, which start later
 	o.Values = func(column string) ([]string, bool) { return sql.WantedValues(r.q.Outputs, source, column) }
-	if r.o.Measured {
-		o.Windows = measured
-	} else if !r.o.ByArrival {
-		o.Windows = f.Arrived()
-	}
-	o.Windows = r.windowEnds(source, o.Windows)
-	if replay := r.o.replay; replay != nil && slices.Contains(replay.Followed, source) {
-		o.Windows = o.Windows.WithToMillis(replay.events.ToMillis())
-	}
+	o.Windows = r.windowsOf(source, f)
+
 	t, err := table.Open(r.ctx, r.o.Reader, source, f, o)
 	if err != nil {
 		return nil, false, err
 	}
 	r.stats.Doubts = append(r.stats.Doubts, t.Doubts.Periods(t.Reported)...)
 
-	byWindow = t.Labeled && !o.Windows.IsZero()
-	if byWindow && r.o.replay == nil && (r.dayEndsAt(r.o.From, source, o) || r.dayEndsAt(r.o.To, source, o)) {
-		r.warn(warning.Coded{Code: QueryWarning, Message: newest.EdgeWarning(source).Message + ", or select by a column with the window's start"})
-	}
-	return t.Snapshot, byWindow, nil
+	return t.Snapshot, t.Labeled && !o.Windows.IsZero(), nil
 }
 
-// windowEnds applies Options.WholeWindows to the times that the query reads. A bound that WHERE has narrowed stays.
-func (r *run) windowEnds(source string, p windows.Span) windows.Span {
-	if !r.o.WholeWindows || p.IsZero() || r.q.readsBefore(source) > 0 {
-		return p
-	}
-	if p.FromMillis() == r.o.From {
-		p = p.WithFromMillis(r.o.From + 1)
-	}
-	if p.ToMillis() == r.o.To {
-		p = p.WithToMillis(r.o.To + 1)
-	}
-	return p
-}
-
-// dayEndsAt reports whether [newest.EndsDayAt] applies to any row of a source. It opens a table of its own,
-// because the query's table lacks the rows at the end of the range, and has far more than those at its start.
-func (r *run) dayEndsAt(edge int64, source string, o table.Options) (found bool) {
-	const zoneStep = 15 * windows.Minute
-	isBound := edge == o.Windows.FromMillis() || edge == o.Windows.ToMillis()
-	mayBeMidnight := edge > 0 && edge%zoneStep.Millis() == 0
-	if !isBound || !mayBeMidnight {
-		return false
+// windowsOf returns [table.Options.Windows] for the filter of a topic.
+func (r *run) windowsOf(source string, f history.Filter) windows.Span {
+	switch replay := r.o.replay; {
+	case replay != nil && slices.Contains(replay.Followed, source):
+		return f.Arrived().WithToMillis(replay.events.ToMillis())
+	case replay != nil:
+		return f.Arrived()
+	case r.o.ByArrival && !r.o.Measured:
+		return windows.Span{}
 	}
 
-	o.Windows = windows.WholeMillisecond(edge)
-	t, err := table.Open(r.ctx, r.o.Reader, source, history.Filter{From: edge, To: edge + 1}, o)
-	if err != nil {
-		return false
-	}
-	defer t.Close()
-	// The query reads the same rows, and reports any error.
-	_ = t.Each(r.ctx, func(_ *history.Row, l *rowid.Label) error {
-		found = found || (l != nil && newest.EndsDayAt(l, tickOf(edge).Time()))
-		return nil
-	})
-	return found
+	b := r.q.boundsOf(source, r.o)
+	from, to := r.o.windowEnds()
+	from, to = within(from, to, b.Arrival.Common(b.Measured))
+	return windows.SpanOfMillis(from, to).Widen(r.q.readsBefore(source), 0)
 }
 
 // asksForArrival reports whether the query selects or windows the records of a topic by their arrival time.
@@ -107,11 +73,23 @@ func (w *worker) recordTime() windows.Tick {
 	return w.envelope.Enqueued
 }
 
-// stateOf returns the column $state of the current record, whose properties must have been read.
-func (w *worker) stateOf(row *history.Row) string {
-	header := w.metadata.headers.Header(rowid.Header)
+// showLabel gives the envelope the columns from the label of the current record, whose properties must have been read.
+func (w *worker) showLabel(row *history.Row) {
+	e, header := &w.envelope, w.metadata.headers.Header(rowid.Header)
 	if header == nil || w.label.Parse(header, row.Key) != nil {
-		return "" // the record is not the row of a window
+		e.State = "" // the record is not the row of a window
+		return
 	}
-	return string(w.part.doubts.StateOf(&w.label))
+
+	e.State = string(w.part.doubts.StateOf(&w.label))
+	e.Period = windows.Span{After: w.label.Start, Until: w.label.End}
+}
+
+// isEarly reports whether the current record lies before the range of a leaf that also reads earlier records.
+func (l *leaf) isEarly() bool {
+	if w := l.w; w.goesByWindow() && l.start != windows.Unset {
+		from, _ := w.run.o.windowEnds()
+		return w.at.Millis() < from
+	}
+	return l.w.at < l.start
 }

@@ -35,7 +35,7 @@ type worker struct {
 	arrival  arrival      // set only for Sparkplug
 	at       windows.Tick // by which the range selects the current event: its arrival or its $time
 	window   windows.Tick // the end of the record's window, or Unset: see tables.go
-	label    rowid.Label  // scratch of stateOf
+	label    rowid.Label  // scratch of showLabel
 	rows     uint32       // that the record has given so far
 	rejected bool         // the current event has been counted in rejects
 	replayed replayed
@@ -44,7 +44,7 @@ type worker struct {
 // sourceReader is what a worker has for one source.
 type sourceReader struct {
 	devices bool
-	states  bool // a leaf reads $state
+	labels  bool // a leaf reads $state, $start or $end
 	scanner *sql.Scanner
 	plans   []*sql.Query // of the leaves
 	leaves  []*leaf
@@ -67,7 +67,7 @@ func newWorker(r *run) *worker {
 	}
 	for _, name := range q.Sources {
 		plans := q.leavesOf(name)
-		s := &sourceReader{devices: plans[0].FromDevices, states: slices.ContainsFunc(plans, (*sql.Query).ReadsState), plans: plans}
+		s := &sourceReader{devices: plans[0].FromDevices, labels: slices.ContainsFunc(plans, (*sql.Query).ReadsLabel), plans: plans}
 		for _, plan := range plans {
 			s.leaves = append(s.leaves, newLeaf(w, plan, buffer))
 			w.oldestFirst = w.oldestFirst && plan.Window == nil
@@ -225,8 +225,8 @@ func (w *worker) enter(row *history.Row, measured windows.Tick) (wanted bool, er
 	if columns&history.Properties != 0 {
 		w.metadata.set(e, row.Properties)
 	}
-	if w.source.states {
-		e.State = w.stateOf(row)
+	if w.source.labels {
+		w.showLabel(row)
 	}
 	if payload.SetReadings(e, row.Readings); measured != 0 {
 		e.Measured = measured

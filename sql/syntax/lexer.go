@@ -298,8 +298,8 @@ func cutAtUnclosed(tokens []Token) []Token {
 	return tokens
 }
 
-// dollarName reads $twin, $twins, $tags, $time, $state, or a member such as $version after a dot. It reports false if
-// the text starts with none of them.
+// dollarName reads a built-in name such as $twin or $time, or a member such as $version after a dot. It reports false
+// if the text starts with neither.
 func (l *Lexer) dollarName(rest string) (Token, bool) {
 	n := 1 + NameLength(rest[1:])
 	t := Token{Kind: TokenName, Pos: l.Pos(), Text: rest[:n]}
@@ -314,6 +314,10 @@ func (l *Lexer) dollarName(rest string) (Token, bool) {
 		t.Text = TwinsSource
 	case !member && strings.EqualFold(t.Text, StateColumn):
 		t.Text = StateColumn
+	case !member && strings.EqualFold(t.Text, StartColumn):
+		t.Text = StartColumn
+	case !member && strings.EqualFold(t.Text, EndColumn):
+		t.Text = EndColumn
 	case n == 1 || !member:
 		return Token{}, false
 	}

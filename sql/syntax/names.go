@@ -38,6 +38,10 @@ const MeasuredColumn = MeasuredText + "\u2060"
 // an ordinary name, so a member of that name comes first. Payloads had such members before there was the column.
 const StateColumn = "$state"
 
+// StartColumn and EndColumn are the bounds of the period that the row of a window stands for. They are ordinary
+// names, like StateColumn.
+const StartColumn, EndColumn = "$start", "$end"
+
 // WrittenAs returns the name that a step's column has if it selects name without an alias.
 func WrittenAs(name string) string {
 	if name == MeasuredColumn {

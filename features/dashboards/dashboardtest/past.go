@@ -93,7 +93,7 @@ func (p place) Release() {}
 
 func (p place) Run(ctx context.Context, q *past.Query, r pastsql.Request) (past.Stats, error) {
 	o := p.Options(false)
-	o.ByArrival, o.WholeWindows = r.Arrival, r.WholeWindows
+	o.ByArrival = r.Arrival
 	o.From, o.To = r.Millis()
 	o.Measured = r.Measured
 	o.Limit = r.Limit

@@ -170,7 +170,7 @@ func (j *Job) Run(ctx context.Context, lane results.Lane, previous any) (results
 	if j.Kind.OverTime() {
 		outcome, err = seriesRun{j, place, q, s, j.Kind == definition.States}.run(ctx, r)
 	} else {
-		outcome, err = j.runRows(ctx, place, q, pastsql.Request{Range: r, WholeWindows: true, Memo: &s.memo})
+		outcome, err = j.runRows(ctx, place, q, pastsql.Request{Range: r, Memo: &s.memo})
 	}
 	if outcome.Cost = j.Past.Now().Sub(now); err == nil {
 		s.succeeded(&outcome, now)

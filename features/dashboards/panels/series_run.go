@@ -67,7 +67,6 @@ func (s seriesRun) run(ctx context.Context, r pastsql.Range) (results.Outcome, e
 		}
 	}
 	request := pastsql.Request{Range: r, Limit: maxSeriesRows, Row: c.add, Warn: c.notes.warn, Memo: &s.state.memo}
-	request.WholeWindows = w == nil && !s.ofStates // other charts have their own edges
 	movesForward := earlier != nil && earlier.read.FromMillis() <= r.FromMillis() && earlier.read.ToMillis() <= r.ToMillis()
 	isUpdate := incremental && movesForward
 	if isUpdate {

@@ -22,7 +22,8 @@ func (run *sqlRun) widenRange() {
 	}
 	usual := run.FromMillis()
 	if start != windows.Unset {
-		run.Span = run.WithFromMillis(min(run.FromMillis(), millis(start)))
+		run.Span = run.WithFromMillis(min(usual, millis(start)))
+		run.fromCondition = millis(start) <= usual
 	}
 	isCut := func(t windows.Tick) bool { return t != windows.Unset && millis(t) < run.FromMillis() }
 	var cause string

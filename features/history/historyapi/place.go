@@ -125,7 +125,7 @@ func (p *place) run(ctx context.Context, q *past.Query, r pastsql.Request) (past
 	o.Measured = r.Measured
 	o.Limit = r.Limit
 	o.SkipDamaged = r.SkipDamaged
-	o.ByArrival, o.AllVersions, o.WholeWindows = r.Arrival, r.AllVersions, r.WholeWindows
+	o.ByArrival, o.AllVersions, o.FromCondition = r.Arrival, r.AllVersions, r.FromCondition
 	o.Row, o.Values, o.Warn = r.Row, r.Values, r.Warn
 	o.Progress = func(progress past.Progress) {
 		if p.entry.Report(progress); r.Progress != nil {

@@ -62,6 +62,9 @@ type sqlRequest struct {
 type sqlRun struct {
 	query *past.Query
 	pastsql.Range
+	// fromCondition is [past.Options.FromCondition].
+	fromCondition bool
+
 	format      encode.Format
 	limit       int64
 	skipDamaged bool
@@ -188,7 +191,7 @@ func (h *handler) execute(ctx context.Context, run *sqlRun, w *export.Response) 
 	wantsAll := run.postgres && run.FromMillis() == 0 && !pastsql.HasStart(run.query)
 	r := pastsql.Request{
 		Range: run.Range, Limit: run.limit, SkipDamaged: run.skipDamaged, AllVersions: run.allVersions,
-		Row: out.add,
+		FromCondition: run.fromCondition, Row: out.add,
 		Warn: func(coded warning.Coded) {
 			if coded.Code != history.BeginsLater || !wantsAll {
 				w.Warn(coded)

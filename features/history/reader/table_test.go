@@ -74,12 +74,14 @@ func TestQueriesReadTheSameTableInTheLogAndInFiles(t *testing.T) {
 			options  past.Options
 			want     string
 		}{
-			{sum, 10, 11, past.Options{}, `{"n":104}`},
-			{sum, 10, 11, past.Options{Measured: true}, `{"n":104}`},
-			{sum, 9, 10, past.Options{WholeWindows: true}, `{"n":104}`},
-			{sum, 9, 10, past.Options{WholeWindows: true, Measured: true}, `{"n":104}`},
-			{sum, 10, 11, past.Options{WholeWindows: true}, `{"n":null}`},
-			{sum, 10, 11, past.Options{WholeWindows: true, Measured: true}, `{"n":null}`},
+			{sum, 9, 10, past.Options{}, `{"n":104}`},
+			{sum, 9, 10, past.Options{Measured: true}, `{"n":104}`},
+			{sum, 10, 11, past.Options{}, `{"n":null}`},
+			{sum, 10, 11, past.Options{Measured: true}, `{"n":null}`},
+			{sum, 10, 11, past.Options{FromCondition: true}, `{"n":104}`},
+			{sum + " WHERE System.Timestamp() = '2030-01-02T00:10:00Z'", 9, 10, past.Options{}, `{"n":104}`},
+			{sum + " WHERE $end = '2030-01-02T00:10:00Z' AND $start < $end", 5, 60, past.Options{}, `{"n":104}`},
+			{sum + " WHERE $start >= '2030-01-02T00:10:00Z'", 5, 60, past.Options{}, `{"n":8}`},
 			{sum, 30, 60, past.Options{}, `{"n":0}`},
 			{sum, 45, 60, past.Options{}, `{"n":null}`},
 			{sum, -600, -400, past.Options{}, `{"n":16}`},
@@ -137,25 +139,6 @@ func TestQueriesReadTheSameTableInTheLogAndInFiles(t *testing.T) {
 				}
 				return nil
 			}))
-		}
-	})
-}
-
-func TestARangeThatStartsAtTheEndOfADayGetsAWarning(t *testing.T) {
-	onBothLogs(t, func(t *testing.T, r *rig) {
-		day := rowid.Label{Version: 1, Start: windows.TickOfMillis(minute(0)) - windows.Day}
-		r.commitAt(40, result("a", 0, 1, day), result("a", 30, 1, rowid.Label{Version: 1}))
-		q, err := past.Compile("SELECT SUM(n) AS n FROM t", past.CompileOptions{})
-		must(t, err)
-		for from, want := range map[int64]bool{minute(0): true, minute(0) + 1000: false, minute(-30): false, minute(30): false} {
-			var warnings string
-			o := past.Options{Reader: New(Options{Log: r.log, Hub: "hub"}), From: from, To: minute(60)}
-			o.Row = func([]byte) error { return nil }
-			o.Warn = func(w warning.Coded) { warnings += w.Message }
-			_, err := q.Run(t.Context(), o)
-			if err != nil || strings.Contains(warnings, "day or month before") != want {
-				t.Errorf("from %s: the warnings are %q, and the error is %v", text(from), warnings, err)
-			}
 		}
 	})
 }

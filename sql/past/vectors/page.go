@@ -211,7 +211,7 @@ func (p *Page) KeepMeasured(rows *history.RowSet, period windows.Span, member []
 	}
 
 	b := p.bounds(t)
-	wanted := interval{lowInt: ticks(period.FromMillis()), highInt: ticks(period.ToMillis()) - 1}
+	wanted := interval{lowInt: int64(period.First()), highInt: int64(period.Last())}
 	all, none := cover([]interval{wanted}, &b)
 	if all {
 		return nil
