@@ -10,7 +10,7 @@ import (
 func TestAMistakeIsAnErrorWithItsSQLSTATE(t *testing.T) {
 	c := newRig(t).connect()
 	for code, queries := range map[string][]string{
-		"42883": {"now() > 1700000000", "sum(id) FROM readings", "avg(now())", "true + 1", "now() - now() > 60", "extract(hour FROM 5)"},
+		"42883": {"now() > 1700000000", "sum(id) FROM readings", "avg(now())", "true + 1", "interval '1 minute' > 60", "extract(hour FROM 5)"},
 		"42804": {"1 FROM readings WHERE now()", "NOT 1", "coalesce(now(), 1)"},
 		"42846": {"now()::bigint", "1700000000::timestamptz"},
 		"22012": {"1 FROM readings WHERE t > 1 / 0", "interval '1 day' / 0"},
