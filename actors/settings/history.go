@@ -9,6 +9,9 @@ const (
 	DefaultHistory = "default-history"
 	// TopicHistory is followed by the name of a topic that has a history.
 	TopicHistory = "topic-history/"
+
+	// TopicMirror is followed by the name of a result topic whose records the history's location repeats as files.
+	TopicMirror = "topic-mirror/"
 )
 
 // DefaultHistoryEntry returns the setting that turns the history on for a new hub.

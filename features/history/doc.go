@@ -14,7 +14,7 @@
 //   - witness, which notes what a repair must know about a source's topic to tell what the source has lost
 //   - rewrite, which replaces the readings of stored messages
 //   - running, which lists and cancels queries
-//   - topics, which stores which topics have a history
+//   - topics, which stores which topics have a history, and which result topics have a mirror instead
 //   - sql/past, which runs SQL over the past
 //   - the history keys in hub/config, and the stored settings in actors/settings
 //   - the option "history" of a topic, in hub/topicadmin

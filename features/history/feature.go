@@ -82,6 +82,7 @@ func open(p *hub.Parts, exports *Exports, needs Needs, adapt func(*recorder.Opti
 			return nil, err
 		}
 		state, reading.Store, reading.HasHistory, reading.OnDamage = k, k.store, k.hasHistory, k.noteDamage
+		reading.HasMirror, reading.OnMirrorDamage = k.mirrors.Has, k.discardMirror
 		hooks.Health = k.components
 		hooks.Run = k.run
 		hooks.Close = k.close
@@ -131,13 +132,13 @@ func openKeeper(p *hub.Parts, needs Needs, registry *topics.Registry, deleted *d
 	}
 	k := &keeper{
 		p: p, location: location, topics: registry, deleted: deleted, sharing: watchSharing(p, location), metrics: newMetrics(p.Registerer),
-		store: manifest.NewStore(location, hubID), lastRecorded: p.Clock.Now(), settled: make(chan struct{}),
+		mirrors: topics.NewMirrors(p.Actors.SharedSettings()), store: manifest.NewStore(location, hubID), lastRecorded: p.Clock.Now(), settled: make(chan struct{}),
 		reading: share.New(share.Options{Size: 2, Reserved: 1, PerHolder: 1, Waiting: math.MaxInt}),
 	}
 	k.shared.Store(k.sharing == nil)
 	k.role = p.Lead(lead.Job{Name: "history", Run: func(ctx context.Context) { k.lead(ctx, rewriting) }})
 	o := recorder.Options{
-		Log: p.Log, Hub: p.Config.Hub, Store: k.store, Sources: k.sources, Deleted: deleted.Known, MaxBytes: int64(p.Config.History.MaxBytes),
+		Log: p.Log, Hub: p.Config.Hub, Store: k.store, Sources: k.sourcesWithMirrors, Deleted: deleted.Known, MaxBytes: int64(p.Config.History.MaxBytes),
 		Announce: k.announceImport, Overlay: rewriting.correctCopy, Facts: witness.Store{Settings: p.Actors.SharedSettings()}.Load,
 		Commits: needs.Commits, Declared: needs.Fields, Shared: p.OtherNodes != nil, BufferBytes: memoryShare(p), Logger: p.Logger, Registerer: p.Registerer,
 	}

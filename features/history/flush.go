@@ -95,7 +95,13 @@ func (k *keeper) tryFlush(ctx context.Context, r *flushRequest) (added int64, er
 		return k.recorder.Adopt(ctx, r.ID, *r.Staged, recorder.Origin{Import: r.Import, Created: k.created})
 	case r.Undo != "":
 		return k.recorder.Undo(ctx, r.ID, r.Undo)
-	case r.Merge:
+	}
+
+	// A pipeline may have just been applied.
+	if err := k.tendMirrors(ctx); err != nil {
+		return 0, err
+	}
+	if r.Merge {
 		return 0, k.recorder.Compact(ctx)
 	}
 	return 0, k.recorder.Flush(ctx)

@@ -42,6 +42,7 @@ type keeper struct {
 	location destination.Store
 	store    *manifest.Store
 	topics   *topics.Registry
+	mirrors  *topics.Mirrors
 	deleted  *deletions.Store
 	recorder *recorder.Recorder
 	sharing  *sharing.Watch // nil if the node is alone
@@ -58,6 +59,8 @@ type keeper struct {
 
 	lastDropped time.Time // see dropDeletions
 
+	tendingMirrors sync.Mutex
+
 	mu            sync.Mutex          // guards the following
 	topicProblems []statusapi.Problem // of the last call of tendTopics
 	problems      []statusapi.Problem // of the whole hub, as of the last round of watch
@@ -65,7 +68,7 @@ type keeper struct {
 	lastRecorded  time.Time           // when a node was last known to record
 }
 
-// sources implements [recorder.Options.Sources].
+// sources returns the sources that have a history.
 func (k *keeper) sources() []recorder.Source {
 	mine := k.recording()
 	list := []recorder.Source{{Name: history.Devices, Keep: time.Duration(k.p.Config.History.Keep), Mine: mine}}
@@ -178,6 +181,10 @@ func (k *keeper) tendTopics(ctx context.Context) (problems []statusapi.Problem) 
 			problems = append(problems, failure(t.Name, err))
 		}
 	}
+
+	if err := k.tendMirrors(ctx); err != nil && ctx.Err() == nil {
+		k.p.Logger.Debug("cannot check the files of the result topics", "err", err) // the log and the location report their own problems
+	}
 	return problems
 }
 
@@ -194,7 +201,7 @@ func (k *keeper) close() {
 	defer cancel()
 	last := k.recorder.Seal
 	if k.p.OtherNodes != nil { // other nodes may go on accepting messages
-		last = k.recorder.Flush
+		last = k.recorder.FlushHistories
 	}
 	if err := last(ctx); err != nil {
 		k.p.Logger.Warn("cannot copy the newest records to the history before the node stops; they stay in the log and are copied later", "err", err)

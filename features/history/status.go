@@ -32,6 +32,7 @@ func (k *keeper) Status(ctx context.Context) statusapi.Status {
 	for i := range s.Sources {
 		s.Bytes += s.Sources[i].Bytes
 	}
+	s.Results = k.readMirrors(ctx)
 	s.Node, s.Problems = k.survey(ctx)
 	for _, p := range unreadable {
 		if !slices.ContainsFunc(s.Problems, func(known statusapi.Problem) bool { return known.Source == p.Source && known.Waits() }) {
@@ -105,7 +106,7 @@ func (k *keeper) report() report {
 		k.mu.Lock()
 		r.Problems = slices.Clone(k.topicProblems)
 		k.mu.Unlock()
-		for _, s := range k.sources() {
+		for _, s := range k.sourcesWithMirrors() {
 			if err := k.recorder.Trouble(s.Name).Err; err != nil && !errors.Is(err, eventlog.ErrNoTopic) {
 				r.Problems = append(r.Problems, failure(s.Name, err))
 			}

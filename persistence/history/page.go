@@ -13,8 +13,14 @@ type Page interface {
 	Bounds(column int) Bounds
 	// IsWhole reports whether the bounds of numbers and times are values of the page's own rows.
 	IsWhole() bool
+	// HasModules reports whether a module can have sent one of the rows. It reads nothing.
+	HasModules() bool
+
 	// Vector returns the values of a column.
 	Vector(column int) (*Vector, error)
+	// Positions returns the partition and the offset of each row. The filter must have those columns.
+	Positions() (partitions []int32, offsets []int64, err error)
+
 	// AddUnstored adds the rows for which the vectors do not have the true value of one of the columns.
 	// The value must then come from the row's payload. Even for no columns, AddUnstored adds the rows that
 	// are not a single JSON object.
@@ -33,6 +39,11 @@ const (
 	// LagColumn is an Integer column with the time of measurement minus the arrival time, in units of 100 ns.
 	// In a topic, it does not reflect a member $time of the payload. See also [TableFilter].
 	LagColumn
+
+	// SpanColumn is an Integer column with the length of a row's window, in units of 100 ns. CurrentColumn is a
+	// Boolean column: see [Currency]. Only the files of topics have the two, unless an earlier release wrote them.
+	SpanColumn
+	CurrentColumn
 )
 
 // Vector has the values of one column of a [Page], with one element for each row.

@@ -99,6 +99,10 @@ type PartInfo struct {
 
 	// Labels covers at least the rows that a scan gives.
 	Labels newest.Summary
+
+	// Periods and Current are zero unless the part is a whole file that is filed by its windows.
+	Periods Periods
+	Current Currency
 	// InLog says that the part is a range of one partition, and that its batches have offsets.
 	InLog bool
 	// Imported is when the rows were imported, or 0 if they came through the log.

@@ -86,3 +86,15 @@ func (t *Table) windowLength(d Doubt) (length windows.Tick) {
 	}
 	return length
 }
+
+// LastEndFrom returns the latest end of a doubtful window that starts at or before a time.
+func (t *Table) LastEndFrom(start windows.Tick) windows.Tick {
+	last := start
+	for _, w := range t.Writers {
+		if w.Length == 0 { // it is unknown
+			return windows.Never
+		}
+		last = max(last, start+w.Length)
+	}
+	return last
+}

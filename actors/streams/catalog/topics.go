@@ -86,6 +86,21 @@ func (cat *Catalog) QueriesInto(topic string) []*sql.Query {
 	return queries
 }
 
+// TopicsOfWindows returns the topics to which a pipeline writes the rows of windows, in order.
+func (cat *Catalog) TopicsOfWindows() (topics []string) {
+	defs, _, _ := cat.Settings.Pipelines() // a definition that cannot be read or compiled writes no rows
+	for i := range defs {
+		for _, q := range cat.Plan(&defs[i]) {
+			if q.FollowsWindow() {
+				topics = append(topics, q.Into)
+			}
+		}
+	}
+
+	slices.Sort(topics)
+	return slices.Compact(topics)
+}
+
 // RepairedQueryInto returns a query with a window that writes to a topic in a pipeline with the setting
 // repair, or nil.
 func (cat *Catalog) RepairedQueryInto(topic string) *sql.Query {

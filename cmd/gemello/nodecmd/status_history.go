@@ -37,6 +37,10 @@ func (s *nodeSummary) printHistory(b *strings.Builder) {
 	for i := range h.Sources {
 		printHistorySource(b, &h.Sources[i])
 	}
+	if r := h.Results; r.Topics > 0 {
+		fmt.Fprintf(b, "  %s: kept as long as in the log, %s in a further %s\n",
+			plural.Count(r.Topics, "result topic"), plural.Count(r.Rows, "row"), disk.Size(r.Bytes))
+	}
 	printLargestSource(b, h)
 	for _, p := range h.Problems {
 		text := p.Message

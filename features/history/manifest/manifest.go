@@ -29,6 +29,11 @@ type Manifest struct {
 	Uptime int64 `json:"uptime"`
 	// Deleted marks the last manifest of a history that was deleted.
 	Deleted bool `json:"deleted,omitempty"`
+	// Mirror means that the files only repeat the records that the source's topic has. They are valid as long as
+	// the log's last restore is that of the time Restored, and the log has not been set back.
+	Mirror   bool  `json:"mirror,omitempty"`
+	Restored int64 `json:"restored,omitempty"`
+
 	// Sealed means that the hub stopped after it had copied all records.
 	Sealed bool `json:"sealed,omitempty"`
 	// Restarted is when the history began again because its location was found empty.
@@ -115,7 +120,7 @@ type Level int
 const (
 	Copied Level = iota // as it was copied from the log
 	Hourly              // merged from the files of an hour, or just imported
-	Final               // belongs to a finished day, and is never merged again
+	Final               // belongs to a finished day, and is merged again only if it is filed by period
 )
 
 // File is a Parquet file of the history.
@@ -136,6 +141,15 @@ type File struct {
 	LastImport  int32 `json:"lastImport,omitempty"`
 	// Purged is the stamp up to which deletions have been applied to the file; see deletions.Set.
 	Purged int64 `json:"purged,omitempty"`
+	// ByPeriod means that all rows have a label, and that Day is the day of their windows instead of their arrival.
+	// All versions of a row are then in the files of one day.
+	ByPeriod bool             `json:"byPeriod,omitempty"`
+	Current  history.Currency `json:"current,omitempty"`
+
+	// Checked is the number of a manifest whose fields had the types that the file's columns have. It is 0 for the
+	// file of an earlier release.
+	Checked int64 `json:"checked,omitempty"`
+
 	rowfile.Summary
 }
 

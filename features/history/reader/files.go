@@ -45,20 +45,23 @@ func (q *query) selectedParts(ctx context.Context, f *manifest.File, filter hist
 }
 
 func (q *query) partsOf(ctx context.Context, f *manifest.File, filter history.Filter) []history.Part {
-	name := manifest.Folder(q.source) + f.Name
-	footer := q.footers.get(name)
+	info := history.PartInfo{MinTime: max(f.MinTime, filter.From), MaxTime: min(f.MaxTime, filter.To-1), Rows: f.Rows}
+	if f.ByPeriod { // most such files are ruled out by the manifest, so a file is one part, which opens when it is read
+		info.File, info.Paged = q.o.Store.Locate(q.source, f.Name), filter.Paged && f.Periods.Paged
+		return []history.Part{&filePart{query: q, file: f, filter: filter, info: info}}
+	}
+
+	footer := q.footers.get(manifest.Folder(q.source) + f.Name)
 	if footer == nil {
 		err := q.withFile(ctx, f, func(stored destination.File) (err error) {
-			footer, err = rowfile.Open(q.o.Store.Locate(q.source, f.Name), stored, f.Summary)
+			footer, err = q.footerOf(f, stored)
 			return err
 		})
 		if err != nil {
-			info := history.PartInfo{MinTime: max(f.MinTime, filter.From), MaxTime: min(f.MaxTime, filter.To-1), Rows: f.Rows}
 			return []history.Part{failedPart{info, err}}
 		}
-		footer = footer.With(nil, nil)
-		q.footers.put(name, footer)
 	}
+
 	parts := footer.Parts(filter)
 	for i, p := range parts {
 		info := p.Info()
@@ -66,6 +69,22 @@ func (q *query) partsOf(ctx context.Context, f *manifest.File, filter history.Fi
 		parts[i] = &filePart{query: q, file: f, footer: footer, filter: filter, index: i, info: info}
 	}
 	return parts
+}
+
+// footerOf returns the footer of an open file, from the cache if possible.
+func (q *query) footerOf(f *manifest.File, stored destination.File) (*rowfile.File, error) {
+	name := manifest.Folder(q.source) + f.Name
+	if footer := q.footers.get(name); footer != nil {
+		return footer, nil
+	}
+
+	footer, err := rowfile.Open(q.o.Store.Locate(q.source, f.Name), stored, f.Summary)
+	if err != nil {
+		return nil, err
+	}
+	footer = footer.With(nil, nil)
+	q.footers.put(name, footer)
+	return footer, nil
 }
 
 // withFile opens a file for the duration of use.
@@ -85,6 +104,10 @@ func (q *query) withFile(ctx context.Context, f *manifest.File, use func(destina
 		return ctx.Err() // the file is not to blame
 	default:
 		lasting := errors.Is(failed, rowfile.ErrDamaged) || errors.Is(failed, fs.ErrNotExist)
+		if q.mirror != nil {
+			return q.mirrorFailed(failed, lasting)
+		}
+
 		q.failures.note(f, failed, lasting)
 		if lasting && q.o.OnDamage != nil {
 			q.o.OnDamage(q.source, failed)
@@ -108,7 +131,7 @@ func (q *query) explainMissing(ctx context.Context, f *manifest.File, err error)
 type filePart struct {
 	query  *query
 	file   *manifest.File
-	footer *rowfile.File
+	footer *rowfile.File // nil if the part is the whole file
 	filter history.Filter
 	index  int // among the footer's parts for the filter
 	info   history.PartInfo
@@ -123,7 +146,25 @@ func (p *filePart) Scan(ctx context.Context, visit func(*history.Batch) error) e
 		visit = (&correctingScan{set: p.query.corrected, unfiled: unfiled, visit: visit}).batch
 	}
 
+	if p.query.hasExpiredRows(p.file) {
+		filter.Columns |= history.Partition | history.Offset
+		visit = withoutExpired(p.query.view.Starts(), visit)
+	}
+
 	return p.query.withFile(ctx, p.file, func(stored destination.File) error {
-		return p.footer.With(stored, &p.query.buffers).Parts(filter)[p.index].Scan(ctx, visit)
+		if p.footer != nil {
+			return p.footer.With(stored, &p.query.buffers).Parts(filter)[p.index].Scan(ctx, visit)
+		}
+
+		footer, err := p.query.footerOf(p.file, stored)
+		if err != nil {
+			return err
+		}
+		for _, group := range footer.With(stored, &p.query.buffers).Parts(filter) {
+			if err := group.Scan(ctx, visit); err != nil {
+				return err
+			}
+		}
+		return nil
 	})
 }

@@ -45,9 +45,7 @@ func (q *query) logParts(ctx context.Context, ends []int64) (parts []history.Par
 	}
 	for _, p := range partitions {
 		whole := logPart{query: q, filter: q.filter, partition: p, from: from[p], to: view.Ranges[p].Stable}
-		if q.manifest != nil {
-			whole.from = max(whole.from, q.resumed.Position.Next[p])
-		}
+		whole.from = max(whole.from, q.copiedEnd(p))
 		if to != nil {
 			whole.to = to[p]
 		}
@@ -94,6 +92,9 @@ func (q *query) partitions() []int32 {
 func (q *query) logBegin(ctx context.Context, partitions []int32, from []int64) (manifest.Begin, error) {
 	if !slices.ContainsFunc(partitions, func(p int32) bool { return from[p] == q.view.Ranges[p].Start }) {
 		return noBegin, nil
+	}
+	if isUntrimmed := slices.Max(q.view.Starts()) == 0; isUntrimmed && !q.filter.Table.IsZero() && q.hasLabels(nil) {
+		return noBegin, nil // as tableWarnings would decide
 	}
 	begin, _, err := q.view.Begin(ctx, partitions)
 	return begin, err

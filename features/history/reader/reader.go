@@ -30,6 +30,12 @@ type Options struct {
 	Store *manifest.Store // if nil, only the log is read
 	// HasHistory reports whether a source's files are to be read. If it is nil, any files are read.
 	HasHistory func(ctx context.Context, source string) (bool, error)
+	// HasMirror reports whether a topic without a history may have a mirror: see mirror.go. It may be nil.
+	HasMirror func(topic string) bool
+
+	// OnMirrorDamage is OnDamage for the files of a mirror.
+	OnMirrorDamage func(topic string)
+
 	// OnDamage is called when a query finds that a file of the history is missing or damaged. It may
 	// be nil, and may be called from several goroutines.
 	OnDamage func(source string, e *history.FileError)
@@ -75,9 +81,14 @@ func (r *Reader) Open(ctx context.Context, source string, f history.Filter) (*hi
 	if err != nil {
 		return nil, err
 	}
-	if hasHistory && !f.WholeLog {
+	switch {
+	case f.WholeLog:
+	case hasHistory:
 		q.pin = r.o.Store.Pin(source)
 		snapshot.Close = q.pin.Release
+	case r.o.HasMirror != nil && r.o.HasMirror(source):
+		q.mirrorPin = r.o.Store.Pin(source)
+		snapshot.Close = q.mirrorPin.Release
 	}
 	if err := q.fill(ctx, snapshot); err != nil {
 		snapshot.Close()
@@ -107,6 +118,9 @@ type query struct {
 	filter history.Filter
 	pin    *manifest.Pin // nil if the source has no history
 
+	mirrorPin *manifest.Pin      // takes the place of pin if the source has a mirror
+	mirror    *manifest.Manifest // nil unless the files of a mirror are read; manifest is then nil
+
 	corrected corrections.Set
 
 	manifest   *manifest.Manifest // nil if no files are read
@@ -125,6 +139,7 @@ func (q *query) locateOnce(ctx context.Context) error {
 	moment := q.filter.Moment
 	if first, ok := moment.State(q.source).(*query); ok {
 		q.manifest, q.view, q.resumed, q.corrected = first.manifest, first.view, first.resumed, first.corrected
+		q.mirror = first.mirror
 		return nil
 	}
 
@@ -140,9 +155,9 @@ func (q *query) locateOnce(ctx context.Context) error {
 		return err
 	}
 	release := func() {}
-	if q.manifest != nil {
+	if m := q.listing(); m != nil {
 		pin := q.o.Store.Pin(q.source)
-		pin.Narrow(q.manifest.Files)
+		pin.Narrow(m.Files)
 		release = pin.Release
 	}
 	moment.Keep(q.source, q, release)
@@ -161,8 +176,11 @@ func (q *query) fill(ctx context.Context, s *history.Snapshot) error {
 	} else if q.pin != nil && q.unreadable == nil && q.o.Vanished != nil {
 		q.vanished, _ = q.o.Vanished(ctx, q.source) // the answer only changes the text of a warning
 	}
-	if q.pin != nil {
-		q.pin.Narrow(files)
+	if q.mirror != nil {
+		files = filesFor(q.mirror, q.filter)
+	}
+	if pin := cmp.Or(q.pin, q.mirrorPin); pin != nil {
+		pin.Narrow(files)
 	}
 	if q.filter.OnlyImported {
 		s.Parts = q.importedParts(ctx, files)
@@ -173,6 +191,9 @@ func (q *query) fill(ctx context.Context, s *history.Snapshot) error {
 		return err
 	}
 	s.Parts = append(s.Parts, q.importedParts(ctx, files)...)
+	if q.mirror != nil {
+		s.Parts = q.fileParts(ctx, files, q.filter)
+	}
 	if q.view != nil {
 		parts, logBegin, err := q.logParts(ctx, nil)
 		if err != nil {
@@ -220,6 +241,7 @@ func (q *query) locate(ctx context.Context, timeout time.Duration) error {
 			q.timedOut = q.unreadable != nil && limited.Err() != nil
 			cancel()
 		}
+		q.findMirror(ctx)
 		q.view, q.resumed = nil, logsource.Resumed{}
 		if q.manifest != nil {
 			q.resumed.Begin = q.manifest.Begin
@@ -232,8 +254,13 @@ func (q *query) locate(ctx context.Context, timeout time.Duration) error {
 		if errors.Is(err, eventlog.ErrNoTopic) && (q.manifest != nil || q.unreadable != nil) {
 			return q.unreadable
 		}
-		if q.view = view; err != nil || q.manifest == nil {
+		if err != nil {
 			return err
+		}
+
+		q.view = view
+		if q.manifest == nil {
+			return q.checkMirror(ctx)
 		}
 		// If the log has passed the manifest, a newer manifest may have the missing records.
 		if q.resumed, err = view.Resume(ctx, q.manifest, false); err != nil || q.resumed.Lost == 0 || try == 2 {

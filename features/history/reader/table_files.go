@@ -55,11 +55,24 @@ func (q *query) tablePartsOf(ctx context.Context, f *manifest.File, filter histo
 		case *filePart:
 			p.info.Labels = labels
 			p.info.Labels.Labeled, p.info.Labels.Unlabeled = min(labels.Labeled, p.info.Rows), min(labels.Unlabeled, p.info.Rows)
+			if f.ByPeriod {
+				p.info.Periods, p.info.Current = f.Periods, q.currencyOf(f, plain)
+			}
 		case failedPart:
 			parts[i] = failedPart{info, p.err}
 		}
 	}
 	return parts
+}
+
+// currencyOf returns the currency of the rows that a filter reads of a file. An outdated row may count again if its
+// newer version is left out.
+func (q *query) currencyOf(f *manifest.File, filter history.Filter) history.Currency {
+	isWhole := filter.Keys == nil && filter.Arrived().Covers(f.Arrived()) && !q.hasExpiredRows(f)
+	if f.Current == history.SomeCurrent && !isWhole {
+		return ""
+	}
+	return f.Current
 }
 
 // labelsOf returns the summary of a file. If an earlier release has written the file or the manifest,
@@ -92,7 +105,7 @@ func (q *query) labelsOf(ctx context.Context, f *manifest.File) (newest.Summary,
 
 // hasLabels reports whether the log, the manifest or some parts have shown a row with a label.
 func (q *query) hasLabels(parts []history.Part) bool {
-	inFiles := q.manifest != nil && slices.ContainsFunc(q.manifest.Files, func(f manifest.File) bool { return f.Labels.Labeled > 0 })
+	inFiles := q.listing() != nil && slices.ContainsFunc(q.listing().Files, func(f manifest.File) bool { return f.Labels.Labeled > 0 })
 	return q.labeledLog || inFiles || slices.ContainsFunc(parts, func(p history.Part) bool { return p.Info().Labels.Labeled > 0 })
 }
 

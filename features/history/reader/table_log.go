@@ -34,6 +34,10 @@ func (q *query) firstOffsets(ctx context.Context) ([]int64, error) {
 		return false
 	}
 	for p, offset := range from {
+		if q.listing() != nil && offset <= q.copiedEnd(int32(p)) { // the files have those records
+			continue
+		}
+
 		start := max(q.view.Gaps(int32(p)).Back(offset, probed), q.view.Ranges[p].Start)
 		if err := q.view.Scan(ctx, int32(p), start, offset, 0, probe, nil); err != nil {
 			if _, err := q.view.StartAfter(ctx, int32(p), start, err); err != nil {
@@ -67,8 +71,8 @@ func (whole logPart) splitTable(ctx context.Context) ([]history.Part, error) {
 	q := whole.query
 	s := &survey{whole: whole, id: partitionID{q.view.TopicID(), whole.partition}}
 	unneeded, last := q.labels.unneeded(s.id, &q.filter)
-	if last.Found {
-		q.labeledLog = true
+	q.labeledLog = q.labeledLog || last.Found
+	if last.Found && whole.from < whole.to {
 		if now, err := q.view.FirstAt(ctx, whole.partition, last.Offset); err != nil {
 			return nil, err
 		} else if now != last {

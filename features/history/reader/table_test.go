@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -126,7 +127,8 @@ func TestQueriesReadTheSameTableInTheLogAndInFiles(t *testing.T) {
 		must(t, err)
 		q := &query{Reader: New(Options{Store: store}), source: "t"}
 		filter := history.Filter{Paged: true, Table: history.TableFilter{Windows: windows.SpanOfMillis(minute(-500), minute(-499)), Arrival: history.Always()}}
-		last := m.Files[len(m.Files)-1]
+		last := m.Files[slices.IndexFunc(m.Files, func(f manifest.File) bool { return f.Labels.FirstEnd == minute(-500) })]
+		last.ByPeriod = false
 		want := last.Labels
 		for _, last.Labels = range []newest.Summary{want, {}} {
 			parts := q.tablePartsOf(t.Context(), &last, filter)

@@ -104,7 +104,7 @@ func (r *Recorder) Adopt(ctx context.Context, request string, staged manifest.Fi
 // has been committed before, edit returns the earlier result instead.
 func (r *Recorder) edit(ctx context.Context, request string, change func(context.Context, *session, *importEdit) (int64, error)) (rows int64, err error) {
 	if s := r.sessionOf(history.Devices); s == nil || s.ctx.Err() != nil {
-		if err := r.Flush(ctx); err != nil { // opens a session
+		if err := r.FlushHistories(ctx); err != nil { // opens a session
 			return 0, err
 		}
 	}
@@ -312,18 +312,14 @@ func (s *session) writeImport(ctx context.Context, f *manifest.File, rows *rowfi
 
 // checkRoom returns an error if a manifest with an import would exceed a limit, and so lose its oldest files.
 func (s *session) checkRoom(ctx context.Context, m *manifest.Manifest) error {
-	var total, imported int64
-	for _, other := range append(s.otherManifests(ctx), m) {
-		_, size := other.Size()
-		total += size
-	}
+	var imported int64
 	for i := range m.Files {
 		if m.Files[i].Imported != 0 {
 			imported++
 		}
 	}
 	switch {
-	case total > s.o.MaxBytes:
+	case s.totalBytes(ctx, m) > s.o.MaxBytes:
 		return fmt.Errorf("%w, because it would exceed history.max_bytes and delete its oldest messages; raise that setting", ErrNoRoom)
 	case imported > maxImportedFiles || len(m.Files) > maxFiles:
 		return fmt.Errorf("%w, because each day needs a file, and imports may have %d files in all; import fewer days", ErrNoRoom, maxImportedFiles)

@@ -11,15 +11,22 @@ import (
 )
 
 // Flush copies all records of this node's sources that are committed now.
-func (r *Recorder) Flush(ctx context.Context) error { return r.flush(ctx, false) }
+func (r *Recorder) Flush(ctx context.Context) error { return r.flush(ctx, false, true) }
 
-// Seal is [Recorder.Flush] for a hub that stops and accepts no more records. If the hub is then
+// FlushHistories is [Recorder.Flush] without the mirrors, which lose nothing by waiting.
+func (r *Recorder) FlushHistories(ctx context.Context) error { return r.flush(ctx, false, false) }
+
+// Seal is [Recorder.FlushHistories] for a hub that stops and accepts no more records. If the hub is then
 // restored from a backup, its history has no gap. Run must have returned.
-func (r *Recorder) Seal(ctx context.Context) error { return r.flush(ctx, true) }
+func (r *Recorder) Seal(ctx context.Context) error { return r.flush(ctx, true, false) }
 
-func (r *Recorder) flush(ctx context.Context, seal bool) error {
+func (r *Recorder) flush(ctx context.Context, seal, mirrors bool) error {
 	return r.copyTurn.do(ctx, func() (err error) {
 		for _, w := range r.assign(r.o.Sources()) {
+			if w.Mirror && !mirrors {
+				continue
+			}
+
 			err = errors.Join(err, r.withSession(ctx, w, func(ctx context.Context, s *session) error {
 				err := s.copyToEnd(ctx)
 				if err == nil && seal {
@@ -69,12 +76,22 @@ func (r *Recorder) Compact(ctx context.Context) error {
 // call it. A small manifest remains, which keeps a frozen writer from bringing the history back.
 // After an error, Delete may be called again.
 func (r *Recorder) Delete(ctx context.Context, source string) error {
+	return r.delete(ctx, Source{Name: source})
+}
+
+// DeleteMirror is [Recorder.Delete] for a [Source.Mirror]. It leaves the files of a history alone.
+func (r *Recorder) DeleteMirror(ctx context.Context, topic string) error {
+	return r.delete(ctx, Source{Name: topic, Mirror: true})
+}
+
+func (r *Recorder) delete(ctx context.Context, what Source) error {
+	source := what.Name
 	err := r.copyTurn.do(ctx, func() error {
 		r.dismiss(source)
 		// A merge that is still running could leave a file behind.
 		return r.tidyTurn.do(ctx, func() error {
 			defer r.metrics.end(source)
-			s, err := r.open(ctx, source, toDelete)
+			s, err := r.open(ctx, what, toDelete)
 			if s == nil {
 				return err
 			}

@@ -24,6 +24,7 @@ var errBufferFull = errors.New("the buffer of rows is full")
 // copyState is what a session remembers between two copies.
 type copyState struct {
 	last      time.Time // when a copy last reached the end; zero if the next copy is due at once
+	polled    time.Time // when the ends of the topic were last looked at
 	rowBytes  int64     // the average memory of an offset
 	firstPart int       // the partition with which the next copy begins
 	// The topic's retention, or 0 if it has none. retainedBytes applies to each partition.
@@ -44,6 +45,13 @@ func (s *session) copyIsDue(ctx context.Context) (bool, error) {
 	if waited := at.Sub(c.last); c.last.IsZero() || waited >= s.o.Interval || c.retention > 0 && waited >= c.retention/4 {
 		return true, nil
 	}
+
+	// A look at another log is a request, and a hub can have a thousand mirrors.
+	if s.mirror && s.o.Log.Remote() && at.Sub(c.polled) < s.o.Interval/10 {
+		return false, nil
+	}
+	c.polled = at
+
 	current, _ := s.manifests()
 	next := current.Current().Next
 	if next == nil {
@@ -87,16 +95,21 @@ func (s *session) copyRound(ctx context.Context) (caughtUp bool, err error) {
 		return false, err
 	}
 	current, _ := s.manifests()
-	resumed, err := view.Resume(ctx, current, false)
+	resumed, err := s.resume(ctx, view, current)
 	if err != nil {
 		return false, err
 	}
+	if s.mirror && isCrowded(current, view) { // queries read the log until merges have made room
+		s.copier.last = at
+		return true, nil
+	}
+
 	position := &resumed.Position
 	cut, err := chooseCut(ctx, view, position, s.roundOffsets())
 	if err != nil {
 		return false, err
 	}
-	rows := dayBuffers{o: &s.o, now: now, deleted: s.deleted()}
+	rows := dayBuffers{o: &s.o, now: now, topic: !view.Devices, deleted: s.deleted()}
 	defer rows.release()
 	reached, err := s.read(ctx, view, position, cut.offsets, &rows)
 	if err != nil {
@@ -133,7 +146,7 @@ func (s *session) copyRound(ctx context.Context) (caughtUp bool, err error) {
 // needsHeartbeat reports whether a source without new records should commit anyway. The commit saves
 // the uptime, by which files expire, and shortens the gap that a restore would report.
 func (s *session) needsHeartbeat(m *manifest.Manifest, uptime int64) bool {
-	return uptime-m.Uptime >= s.o.Hour.Milliseconds()
+	return !s.mirror && uptime-m.Uptime >= s.o.Hour.Milliseconds()
 }
 
 func (s *session) setThrough(ms int64) {
@@ -145,8 +158,13 @@ func (s *session) setThrough(ms int64) {
 func (s *session) setFilling(rows *dayBuffers, caughtUp bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.filling = nil; !caughtUp {
-		s.filling = slices.Collect(maps.Keys(rows.days))
+
+	s.filling = nil
+	if caughtUp {
+		return
+	}
+	for where := range rows.days {
+		s.filling = append(s.filling, where.day)
 	}
 }
 
@@ -179,10 +197,9 @@ func (s *session) read(ctx context.Context, view *logsource.View, position *mani
 		p := (s.copier.firstPart + i) % len(to)
 		from, next := position.Next[p], &position.Next[p]
 		err := view.Copy(ctx, int32(p), from, to[p], &position.Trails[p], correct.Before(func(row *history.Row) error {
-			if rows.bytes >= s.o.BufferBytes {
+			if rows.bytes >= s.o.BufferBytes || !rows.add(row) {
 				return errBufferFull
 			}
-			rows.add(row)
 			*next, position.Newest = row.Offset+1, max(position.Newest, row.Time)
 			return nil
 		}))
@@ -214,9 +231,9 @@ func (s *session) store(ctx context.Context, rows *dayBuffers, caughtUp *int64, 
 	}
 	defer func() { s.release(files...) }()
 	var count int64
-	for i, day := range slices.Sorted(maps.Keys(rows.days)) {
+	for i, day := range slices.SortedFunc(maps.Keys(rows.days), filing.compare) {
 		f := &files[i]
-		f.Day, f.Purged = day, rows.deleted.Stamp()
+		f.Day, f.ByPeriod, f.Purged = day.day, day.byPeriod, rows.deleted.Stamp()
 		if s.source == history.Devices {
 			f.Top.Device, f.Top.Percent = rows.days[day].TopKey()
 		}

@@ -6,44 +6,57 @@ import (
 	"github.com/gemello/gemello/features/history/deletions"
 	"github.com/gemello/gemello/features/history/rowfile"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows/rowid/newest"
 )
 
-// maxDays limits the files of one copy. Only a producer's own timestamps reach it.
+// maxDays limits the files of one copy. Only a producer's own timestamps, or the repair of a long past, reach it.
 const maxDays = 400
 
 // dayBuffers collects the rows of one copy by day.
 type dayBuffers struct {
 	o     *Options
 	now   int64
-	days  map[int64]*rowfile.Buffer
+	topic bool
+	days  map[filing]*rowfile.Buffer
 	bytes int64
+
 	// deleted has the deletions whose rows are left out.
 	deleted deletions.Set
 
-	lastDay int64
-	last    *rowfile.Buffer // that of lastDay; nil before the first row
-	faulted bool
+	record     newest.Record
+	lastFiling filing
+	last       *rowfile.Buffer // that of lastFiling; nil before the first row
+	faulted    bool
 }
 
-func (d *dayBuffers) add(row *history.Row) {
+// add takes a row. It returns false if the row must wait for the next copy.
+func (d *dayBuffers) add(row *history.Row) bool {
 	if d.deleted.Hides(row.Key, row.Time, 0) {
-		return
+		return true
 	}
 	if d.o.Fault != NoFault && !d.faulted {
-		if d.faulted = true; d.o.Fault == LoseRecord {
-			return
+		d.faulted = true
+		if d.o.Fault == LoseRecord {
+			return true
 		}
 		d.add(row)
 	}
-	if day := floor(row.Time, d.o.Day); d.last == nil || day != d.lastDay {
-		d.turnTo(day)
+
+	where := filing{day: floor(row.Time, d.o.Day)}
+	if d.topic {
+		where = d.o.filingOf(row, &d.record, where.day)
 	}
+	if (d.last == nil || where != d.lastFiling) && !d.turnTo(where) {
+		return false
+	}
+
 	before := d.last.Bytes()
 	d.last.Add(row)
 	d.bytes += d.last.Bytes() - before
 	if d.last.Len()%rowfile.YieldRows == 0 {
 		runtime.Gosched()
 	}
+	return true
 }
 
 func (d *dayBuffers) release() {
@@ -52,16 +65,25 @@ func (d *dayBuffers) release() {
 	}
 }
 
-func (d *dayBuffers) turnTo(day int64) {
+// turnTo chooses the buffer for the next rows, and returns false if there is no room for it.
+func (d *dayBuffers) turnTo(where filing) bool {
+	isTooMany := len(d.days) >= maxDays && d.days[where] == nil
+	if isTooMany && where.byPeriod {
+		return false
+	}
+
 	// A producer chooses its timestamps. Implausible ones must not each make a file and a folder.
-	if day <= 0 || day > d.now+d.o.Day.Milliseconds() || len(d.days) >= maxDays && d.days[day] == nil {
-		day = floor(d.now, d.o.Day)
+	isImplausible := where.day <= 0 || where.day > d.now+d.o.Day.Milliseconds()
+	if isTooMany || (isImplausible && !where.byPeriod) {
+		where.day = floor(d.now, d.o.Day)
 	}
+
 	if d.days == nil {
-		d.days = map[int64]*rowfile.Buffer{}
+		d.days = map[filing]*rowfile.Buffer{}
 	}
-	if d.days[day] == nil {
-		d.days[day] = d.o.buffers.Take()
+	if d.days[where] == nil {
+		d.days[where] = d.o.buffers.Take()
 	}
-	d.lastDay, d.last = day, d.days[day]
+	d.lastFiling, d.last = where, d.days[where]
+	return true
 }

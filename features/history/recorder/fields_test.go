@@ -1,7 +1,10 @@
 package recorder
 
 import (
+	"bytes"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -130,5 +133,44 @@ func TestABacklogOfOldDatesIsMergedByDay(t *testing.T) {
 	}
 	if files := r.glob("topics/old/date=*/*.parquet"); rounds < 3 || len(files) != 1 {
 		t.Errorf("%d copies have left the files %v", rounds, files)
+	}
+}
+
+func TestADeclaredTypeReplacesTheTypeInAllFiles(t *testing.T) {
+	t.Parallel()
+	r := newRig(t, 1)
+	var declared []history.Field
+	n := r.node(func(o *Options) { o.Declared = func() []history.Field { return declared } })
+
+	sendDay := func(body string) {
+		for range 20 {
+			r.append(eventlog.Record{Topic: deviceLog, Key: []byte("a"), Value: []byte(body)})
+		}
+		r.pass(day)
+		n.mustWork()
+	}
+	typesInFolders := func() (types []string) {
+		names, err := filepath.Glob(filepath.Join(r.dir, history.Devices, "date=*", "*.parquet"))
+		must(t, err)
+		for _, name := range names {
+			data, err := os.ReadFile(name)
+			must(t, err)
+			file, err := parquet.OpenFile(bytes.NewReader(data), int64(len(data)))
+			must(t, err)
+			types = append(types, file.Root().Column("fields").Column("t").Type().Kind().String())
+		}
+		return types
+	}
+
+	sendDay(`{"t":"10.5"}`)
+	declared = []history.Field{{Path: []string{"T"}, Type: history.Number}}
+	sendDay(`{"t":"11.5"}`)
+	if got := typesInFolders(); !slices.Equal(got, []string{"BYTE_ARRAY", "BYTE_ARRAY"}) {
+		t.Errorf("before the first number, the types are %v", got)
+	}
+
+	sendDay(`{"t":12.5}`)
+	if got := typesInFolders(); !slices.Equal(got, []string{"DOUBLE", "DOUBLE", "DOUBLE"}) {
+		t.Errorf("after the first number, the types are %v", got)
 	}
 }

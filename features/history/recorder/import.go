@@ -24,33 +24,33 @@ func Import(ctx context.Context, o Options, source string, rows iter.Seq[*histor
 	} else if m != nil && !m.Deleted {
 		return fmt.Errorf("cannot import rows into %s, because it already has a history", o.Store.Locate(source, ""))
 	}
-	s, err := New(o).open(ctx, source, toRecord)
+	s, err := New(o).open(ctx, Source{Name: source}, toRecord)
 	if err != nil {
 		return err
 	}
 	defer s.close()
 	_, now := s.o.now()
-	buffers := dayBuffers{o: &s.o, now: now}
+	empty := dayBuffers{o: &s.o, now: now, topic: source != history.Devices}
+	buffers := empty
 	flush := func(last bool) error {
 		err := s.store(ctx, &buffers, nil, func(m *manifest.Manifest) {
 			if m.Begin.Cause == "" {
 				m.Begin = manifest.Begin{Time: now, Cause: manifest.NothingOlder}
 			}
 		})
-		buffers = dayBuffers{o: &s.o, now: now}
+		buffers = empty
 		for more := true; more && err == nil; {
 			more, err = s.tidyStep(ctx, 0, last)
 		}
 		return err
 	}
 	for row := range rows {
-		if buffers.bytes >= s.o.BufferBytes {
+		for buffers.bytes >= s.o.BufferBytes || !buffers.add(row) {
 			s.setThrough(row.Time)
 			if err := flush(false); err != nil {
 				return err
 			}
 		}
-		buffers.add(row)
 	}
 	return flush(true)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"sync"
 
 	"github.com/gemello/gemello/persistence/eventlog"
 )
@@ -21,14 +22,17 @@ type entry struct {
 // ledger hands out the numbers of a source's manifests, to the newest writer only. A nil ledger
 // allows everything; [Import] has no log.
 type ledger struct {
-	term  *eventlog.Term
+	term  *sharedTerm
 	topic string
 	key   []byte
+
+	closed sync.Once
 }
 
 // openLedger fences all earlier ledgers of the source, and returns the last entry that any of them
 // committed. The entry is zero if there is none.
-func openLedger(ctx context.Context, o *Options, source string) (l *ledger, last entry, err error) {
+func (r *Recorder) openLedger(ctx context.Context, of Source) (l *ledger, last entry, err error) {
+	o, source := &r.o, of.Name
 	if o.Log == nil {
 		return nil, last, nil
 	}
@@ -36,12 +40,12 @@ func openLedger(ctx context.Context, o *Options, source string) (l *ledger, last
 	if err := o.Log.EnsureTopics(ctx, spec); err != nil {
 		return nil, last, err
 	}
-	term, err := o.Log.NewTerm(ctx, o.Hub+".h."+source, eventlog.TermOptions{})
+	term, err := r.termFor(ctx, of)
 	if err != nil {
 		return nil, last, err
 	}
 	if last, err = lastEntry(ctx, o, source); err != nil {
-		term.Close()
+		term.release()
 		return nil, last, err
 	}
 	return &ledger{term: term, topic: spec.Name, key: ledgerKey(source)}, last, nil
@@ -69,7 +73,7 @@ func (l *ledger) commit(ctx context.Context, e entry) error {
 	e.Version = entryVersion
 	value, err := json.Marshal(e)
 	if err == nil {
-		err = l.term.Commit(ctx, []eventlog.Record{{Topic: l.topic, Key: l.key, Value: value}})
+		err = l.term.commit(ctx, eventlog.Record{Topic: l.topic, Key: l.key, Value: value})
 	}
 	if err != nil {
 		return fmt.Errorf("cannot store the number of the history's manifest in the log: %w", err)
@@ -79,6 +83,6 @@ func (l *ledger) commit(ctx context.Context, e entry) error {
 
 func (l *ledger) close() {
 	if l != nil {
-		l.term.Close()
+		l.closed.Do(l.term.release)
 	}
 }

@@ -24,8 +24,9 @@ func (s *session) planMoves(m *manifest.Manifest, swept bool) (files []manifest.
 			occupied[path.Dir(name)] = true
 		}
 	}
+	isChecked := s.isChecked()
 	for _, f := range m.Files {
-		if awaitsMove(f) && !occupied[path.Dir(f.DayName())] {
+		if awaitsMove(f) && isChecked(f) && !occupied[path.Dir(f.DayName())] {
 			files = append(files, f)
 		}
 	}

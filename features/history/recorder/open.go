@@ -27,12 +27,12 @@ const (
 
 // open begins a session and publishes its first manifest. With toDelete, it returns nil if the
 // source has no history.
-func (r *Recorder) open(ctx context.Context, source string, why purpose) (*session, error) {
-	ledger, last, err := openLedger(ctx, &r.o, source)
+func (r *Recorder) open(ctx context.Context, source Source, why purpose) (*session, error) {
+	ledger, last, err := r.openLedger(ctx, source)
 	if err != nil {
 		return nil, err
 	}
-	s := &session{Recorder: r, source: source, ledger: ledger, writing: map[string]bool{}, unswept: true}
+	s := &session{Recorder: r, source: source.Name, mirror: source.Mirror, ledger: ledger, writing: map[string]bool{}, unswept: true}
 	s.ctx, s.cancel = context.WithCancel(context.WithoutCancel(ctx))
 	if err := s.takeOver(ctx, last, why); err != nil || s.current == nil {
 		s.close()
@@ -47,6 +47,14 @@ func (s *session) takeOver(ctx context.Context, last entry, why purpose) error {
 	if err != nil || base == nil && why == toDelete {
 		return err
 	}
+	if isHistory := base != nil && !base.Deleted && !base.Mirror; isHistory && s.mirror {
+		if why == toDelete {
+			return nil
+		}
+		return fmt.Errorf("%s has the history of an earlier topic with this name; move that folder away, or keep it with gemello topic set --history",
+			store.Locate(s.source, ""))
+	}
+
 	// Every manifest that was written through this log has a number that the ledger has seen.
 	foreign := last.Number > 0 && manifest.NumberOf(newest) > last.Number
 	if foreign && why == toRecordAgain {
@@ -66,6 +74,8 @@ func (s *session) takeOver(ctx context.Context, last entry, why purpose) error {
 		err = s.beginAtEmptyLocation(ctx, m, last, now)
 	case base.Deleted:
 		err = s.removeFiles(ctx, base.Number) // the deletion may have been interrupted
+	case base.Mirror && s.mustReplace(ctx, base, foreign, now):
+		m.Retired = retiredWith(base)
 	default:
 		m = base.Clone()
 		// A restart or a failover counts as uptime. A longer pause cannot be told from a clock that was set.
@@ -84,6 +94,7 @@ func (s *session) takeOver(ctx context.Context, last entry, why purpose) error {
 		return err
 	}
 	m.Number, m.Writer = max(last.Number, manifest.NumberOf(newest))+sessionStride, manifest.RandomID()
+	m.Mirror = s.mirror && !m.Deleted
 	var lost int64
 	if !m.Deleted && s.o.Log != nil {
 		if lost, err = s.findPosition(ctx, m, foreign, now); err != nil {
@@ -115,7 +126,7 @@ func (s *session) beginAtEmptyLocation(ctx context.Context, m *manifest.Manifest
 	if err := store.CheckEmpty(ctx, s.source, prefix); err != nil {
 		return err
 	}
-	if knownLocation {
+	if knownLocation && !s.mirror {
 		m.Restarted = now
 		s.o.Logger.Warn("the files of the history have disappeared, so the history begins again with the records in the log; check that the location is mounted",
 			"location", store.Locate(s.source, ""))
@@ -133,6 +144,10 @@ func (s *session) findPosition(ctx context.Context, m *manifest.Manifest, suspec
 	if err != nil {
 		return 0, err
 	}
+	if s.mirror {
+		return 0, s.positionMirror(ctx, view, m)
+	}
+
 	resumed, err := view.Resume(ctx, m, suspect)
 	if err != nil {
 		return 0, err

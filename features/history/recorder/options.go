@@ -23,6 +23,9 @@ type Source struct {
 	Name string        // history.Devices, or a topic
 	Keep time.Duration // 0 is no limit
 	Mine bool          // this node should record the source
+
+	// Mirror says that the source is a topic without a history, whose files only repeat the log: see mirror.go.
+	Mirror bool
 }
 
 // Fault is a deliberate bug, with which a fault test shows that its checks work.
@@ -139,6 +142,9 @@ func floor(ms int64, period time.Duration) int64 { return ms - ms%period.Millise
 func (o *Options) dateOf(f *manifest.File) int64 {
 	if f.Imported != 0 {
 		return f.Imported
+	}
+	if f.ByPeriod { // the rows of any day can be written at any time
+		return f.MaxTime
 	}
 	return min(max(f.MaxTime, f.Day), f.Day+o.Day.Milliseconds()-1)
 }

@@ -11,6 +11,31 @@ import (
 type merge struct {
 	inputs []manifest.File
 	level  manifest.Level
+
+	// rewrites says that even a single input is written again.
+	rewrites bool
+}
+
+// firstMerges returns the first merges, as many as one commit takes. Each commit writes the whole manifest, so a
+// commit for each small day would cost more than the merges.
+func firstMerges(plans []merge) []merge {
+	const enoughRows = 1 << 20
+
+	var rows int64
+	for i, plan := range plans {
+		if rows >= enoughRows || i == maxFanIn {
+			return plans[:i]
+		}
+		rows += sumOfRows(plan.inputs)
+	}
+	return plans
+}
+
+func sumOfRows(files []manifest.File) (rows int64) {
+	for i := range files {
+		rows += files[i].Rows
+	}
+	return rows
 }
 
 // planMerge returns the next merge, or false if none is due. All records before the time through
@@ -23,7 +48,8 @@ func (o *Options) planMerge(m *manifest.Manifest, through, uptime int64, filling
 	var open []manifest.File
 	finishedAt := map[int64]int64{} // by day, the manifest at which its first final file was begun
 	for _, f := range m.Files {
-		if f.Imported != 0 { // each import merges what it needs to
+		// Each import merges what it needs to, and periods.go has the plans for the rows of windows.
+		if f.Imported != 0 || f.Labels.Labeled > 0 {
 			continue
 		}
 		if f.Level != manifest.Final {
@@ -35,10 +61,8 @@ func (o *Options) planMerge(m *manifest.Manifest, through, uptime int64, filling
 		}
 	}
 	slices.SortStableFunc(open, func(a, b manifest.File) int { return cmp.Compare(o.dateOf(&a), o.dateOf(&b)) })
-	// The margin is for records that are in flight at midnight, and for the results of the last windows.
-	margin := o.Hour.Milliseconds() / 6
 	for _, day := range runs(open, func(f *manifest.File) int64 { return f.Day }) {
-		if start := day[0].Day; force || through >= start+o.Day.Milliseconds()+margin {
+		if start := day[0].Day; force || o.isFinished(start, through) {
 			inputs, full := o.firstInputs(day)
 			// Rows that arrive for a finished day wait for a day, so that they do not each get a file.
 			waited := slices.ContainsFunc(day, func(f manifest.File) bool {
@@ -47,21 +71,37 @@ func (o *Options) planMerge(m *manifest.Manifest, through, uptime int64, filling
 			})
 			// A backlog with old timestamps would otherwise leave a final file for each copy.
 			if force || full || waited && !slices.Contains(filling, start) {
-				return merge{inputs, manifest.Final}, true
+				return merge{inputs: inputs, level: manifest.Final}, true
 			}
 			continue
 		}
-		copied := slices.DeleteFunc(day, func(f manifest.File) bool { return f.Level != manifest.Copied })
-		hourOf := func(f *manifest.File) int64 { return floor(o.dateOf(f), o.Hour) }
-		for _, hour := range runs(copied, hourOf) {
-			over := through >= hourOf(&hour[0])+o.Hour.Milliseconds()
-			for len(hour) > 0 {
-				inputs, full := o.firstInputs(hour)
-				if len(inputs) > 1 && (full || over) {
-					return merge{inputs, manifest.Hourly}, true
-				}
-				hour = hour[len(inputs):]
+		if plan, due := o.planHour(day, through); due {
+			return plan, true
+		}
+	}
+	return merge{}, false
+}
+
+// isFinished reports whether a day is over for a source whose records before a time have been copied.
+func (o *Options) isFinished(day, through int64) bool {
+	// The margin is for records that are in flight at midnight, and for the results of the last windows.
+	margin := o.Hour.Milliseconds() / 6
+	return through >= day+o.Day.Milliseconds()+margin
+}
+
+// planHour returns the next merge within a day that is not finished. The day's files are ordered by their dates.
+func (o *Options) planHour(day []manifest.File, through int64) (merge, bool) {
+	copied := slices.DeleteFunc(day, func(f manifest.File) bool { return f.Level != manifest.Copied })
+	hourOf := func(f *manifest.File) int64 { return floor(o.dateOf(f), o.Hour) }
+
+	for _, hour := range runs(copied, hourOf) {
+		over := through >= hourOf(&hour[0])+o.Hour.Milliseconds()
+		for len(hour) > 0 {
+			inputs, full := o.firstInputs(hour)
+			if len(inputs) > 1 && (full || over) {
+				return merge{inputs: inputs, level: manifest.Hourly}, true
 			}
+			hour = hour[len(inputs):]
 		}
 	}
 	return merge{}, false

@@ -26,6 +26,8 @@ type Recorder struct {
 	// it to open sessions.
 	copyTurn, tidyTurn turn
 
+	mirrorsTerm *sharedTerm // guarded by the copier's turn; it may be nil, or have ended
+
 	mu      sync.Mutex
 	workers map[string]*worker // by source
 }
@@ -117,7 +119,7 @@ func (r *Recorder) assign(sources []Source) (workers []*worker) {
 			r.workers[source.Name] = w
 			r.metrics.begin(source.Name)
 		}
-		w.Keep = source.Keep
+		w.Keep, w.Mirror = source.Keep, source.Mirror
 		workers = append(workers, w)
 		delete(ended, source.Name)
 	}
@@ -181,13 +183,26 @@ func (r *Recorder) copyAll(ctx context.Context) (copied, more bool) {
 // copier's turn.
 func (r *Recorder) withSession(ctx context.Context, w *worker, work func(context.Context, *session) error) (err error) {
 	defer func() { err = r.note(ctx, w, &w.copy, err) }()
+
+	err = r.trySession(ctx, w, work)
+	if errors.Is(err, errStartOver) {
+		err = r.trySession(ctx, w, work)
+	}
+	return err
+}
+
+func (r *Recorder) trySession(ctx context.Context, w *worker, work func(context.Context, *session) error) (err error) {
 	s := w.session // only the holder of the turn changes it
+	if s != nil && s.mirror != w.Mirror {
+		s.close()
+	}
+
 	if s == nil || s.ctx.Err() != nil {
 		why := toRecordAgain
 		if s == nil {
 			why = toRecord
 		}
-		if s, err = r.open(ctx, w.Name, why); err != nil {
+		if s, err = r.open(ctx, w.Source, why); err != nil {
 			return err
 		}
 		r.mu.Lock()

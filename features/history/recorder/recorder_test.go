@@ -277,7 +277,7 @@ func TestImplausibleTimestampsGetNoDaysOfTheirOwn(t *testing.T) {
 	for _, at := range []int64{-1, 0, start.AddDate(1, 0, 0).UnixMilli(), start.AddDate(900, 0, 0).UnixMilli()} {
 		d.add(&history.Row{Time: at})
 	}
-	if today := d.days[floor(d.now, day)]; len(d.days) != 1 || today.Len() != 4 {
+	if today := d.days[filing{day: floor(d.now, day)}]; len(d.days) != 1 || today.Len() != 4 {
 		t.Errorf("the days are %v", d.days)
 	}
 	for i := range 2 * maxDays {

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/gemello/gemello/features/history/logsource"
 	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/features/history/rowfile"
 	"github.com/gemello/gemello/features/history/shred"
@@ -40,6 +41,7 @@ var ErrSuperseded = errors.New("the newest manifest at the history's location is
 type session struct {
 	*Recorder
 	source string
+	mirror bool // see [Source]
 	ledger *ledger
 	ctx    context.Context // ends with the session
 	cancel context.CancelFunc
@@ -51,11 +53,12 @@ type session struct {
 
 	mu                sync.Mutex // guards the following; never held during I/O
 	current, previous *manifest.Manifest
-	writing           map[string]bool // the files between steps 1 and 3
-	through           int64           // like that of the current position, but also advances without records
-	filling           []int64         // the days that the last copy had rows for, if more records were waiting
-	unswept           bool            // there may be files to remove
-	fields            shred.Registry  // that of the current manifest, and the fields of the files being written
+	writing           map[string]bool  // the files between steps 1 and 3
+	through           int64            // like that of the current position, but also advances without records
+	filling           []int64          // the days that the last copy had rows for, if more records were waiting
+	starts            logsource.Starts // of a mirror's topic, as of the last copy
+	unswept           bool             // there may be files to remove
+	fields            shred.Registry   // that of the current manifest, and the fields of the files being written
 
 	copier  copyState // owned by the goroutine that copies
 	sweeper sweepState
@@ -184,7 +187,7 @@ func (s *session) put(ctx context.Context, name string, write func(io.Writer) er
 // caller must call release after its commit.
 func (s *session) writeFile(ctx context.Context, f *manifest.File, write func(io.Writer) (rowfile.Summary, error)) error {
 	s.mu.Lock()
-	f.Name = s.current.NewFileName()
+	f.Name, f.Checked = s.current.NewFileName(), s.current.Number
 	s.writing[f.Name] = true
 	s.mu.Unlock()
 	err := s.put(ctx, f.Name, func(w io.Writer) (err error) {

@@ -36,14 +36,38 @@ func (s *session) tidyStep(ctx context.Context, keep time.Duration, force bool) 
 	if files := s.planMoves(current, sweepErr == nil); len(files) > 0 {
 		return true, s.moveToDays(ctx, files)
 	}
-	s.mu.Lock()
-	through, filling := s.through, s.filling
-	s.mu.Unlock()
-	_, uptime := s.clock()
-	if plan, due := s.o.planMerge(current, through, uptime, filling, force); due && hasRoom {
-		return true, s.merge(ctx, plan)
+	if hasRoom {
+		if merged, err := s.mergeNext(ctx, current, force); merged {
+			return true, err
+		}
 	}
 	return false, errors.Join(sweepErr, announceErr)
+}
+
+// mergeNext writes the files that are due next, and reports whether there were any. New rows go first, so that the
+// conversion of a long history does not delay them.
+func (s *session) mergeNext(ctx context.Context, m *manifest.Manifest, force bool) (bool, error) {
+	s.mu.Lock()
+	through, filling, starts := s.through, s.filling, s.starts
+	s.mu.Unlock()
+	_, uptime := s.clock()
+
+	if plan, due := s.o.planMerge(m, through, uptime, filling, force); due {
+		return true, s.merge(ctx, plan)
+	}
+	if i := slices.IndexFunc(m.Files, isMisfiled); i >= 0 {
+		return true, s.refile(ctx, m.Files[i])
+	}
+	if plans := s.o.planPeriods(m, through, uptime, filling, force); len(plans) > 0 {
+		return true, s.merge(ctx, plans...)
+	}
+	if plans := s.o.planTrim(m, starts, uptime, force); len(plans) > 0 {
+		return true, s.merge(ctx, plans...)
+	}
+	if files := s.planChecks(m); len(files) > 0 {
+		return true, s.checkColumns(ctx, m.Number, files)
+	}
+	return false, nil
 }
 
 // hasRoom reports whether more files may be replaced. They stay for a while, which the size limit does not count.
@@ -51,7 +75,7 @@ func (s *session) hasRoom() bool { return s.sweeper.waitingBytes <= s.o.MaxBytes
 
 func (s *session) expire(ctx context.Context, keep time.Duration) error {
 	current, _ := s.manifests()
-	if len(current.Files) == 0 {
+	if len(current.Files) == 0 || s.mirror {
 		return nil
 	}
 	others := s.otherManifests(ctx)
@@ -112,14 +136,23 @@ func removalOfGap(g manifest.Gap, cause manifest.Cause) manifest.Removal {
 // otherManifests returns the manifests of the sources with which this source shares the size limit.
 func (s *session) otherManifests(ctx context.Context) (others []*manifest.Manifest) {
 	for _, source := range s.o.Sources() {
-		if source.Name == s.source || s.o.MaxBytes == math.MaxInt64 {
+		if source.Name == s.source || source.Mirror || s.o.MaxBytes == math.MaxInt64 {
 			continue
 		}
-		if m := s.manifestOf(ctx, source.Name); m != nil {
+		if m := s.manifestOf(ctx, source.Name); m != nil && !m.Mirror {
 			others = append(others, m)
 		}
 	}
 	return others
+}
+
+// totalBytes returns the size that counts towards the limit if m is the manifest of this source.
+func (s *session) totalBytes(ctx context.Context, m *manifest.Manifest) (total int64) {
+	for _, other := range append(s.otherManifests(ctx), m) {
+		_, size := other.Size()
+		total += size
+	}
+	return total
 }
 
 // manifestOf returns the current manifest of any source, or nil if there is none that can be read.
@@ -130,36 +163,6 @@ func (r *Recorder) manifestOf(ctx context.Context, source string) *manifest.Mani
 	}
 	m, _, _ := r.o.Store.Load(ctx, source) // the source's own recorder reports the error
 	return m
-}
-
-func (s *session) merge(ctx context.Context, plan merge) error {
-	ctx, end := s.o.begin(ctx, "merge")
-	defer end()
-	first := plan.inputs[0]
-	if len(plan.inputs) == 1 {
-		return s.change(ctx, first.Name, func(f *manifest.File) { f.Level = plan.level })
-	}
-	merged := manifest.File{Day: first.Day, Level: plan.level, Uptime: first.Uptime, Top: manifest.TopSender(plan.inputs), Purged: first.Purged}
-	var inputs []*rowfile.File
-	for _, f := range plan.inputs {
-		input, closer, err := s.openFile(ctx, f)
-		if err != nil {
-			return s.setAside(ctx, plan.inputs, err)
-		}
-		defer closer.Close()
-		inputs, merged.Uptime, merged.Purged = append(inputs, input), max(merged.Uptime, f.Uptime), min(merged.Purged, f.Purged)
-	}
-	defer func() { s.release(merged) }()
-	if err := s.writeMerged(ctx, &merged, inputs); err != nil {
-		return s.setAside(ctx, plan.inputs, err)
-	}
-	err := s.commit(ctx, func(m *manifest.Manifest) {
-		m.Files = append(slices.DeleteFunc(m.Files, func(f manifest.File) bool { return slices.Contains(plan.inputs, f) }), merged)
-	})
-	if err == nil {
-		s.metrics.merges.WithLabelValues(s.source).Inc()
-	}
-	return err
 }
 
 // openFile opens a file of the source. Any error is a [*history.FileError].
@@ -184,6 +187,11 @@ func (s *session) eachRow(ctx context.Context, f manifest.File, filter history.F
 		return err
 	}
 	defer stored.Close()
+
+	return scanFile(ctx, file, filter, visit)
+}
+
+func scanFile(ctx context.Context, file *rowfile.File, filter history.Filter, visit func(*history.Row) error) error {
 	var row history.Row
 	for _, part := range file.Parts(filter) {
 		err := part.Scan(ctx, func(b *history.Batch) (err error) {

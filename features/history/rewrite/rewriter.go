@@ -44,7 +44,7 @@ type Rewriter struct {
 // Rewrite implements [pastsql.Rewriter].
 func (w *Rewriter) Rewrite(ctx context.Context, r pastsql.Rewrite) error {
 	if w.Recorder != nil {
-		if err := w.Recorder.Flush(ctx); err != nil {
+		if err := w.Recorder.FlushHistories(ctx); err != nil {
 			return err
 		}
 	}
@@ -69,7 +69,7 @@ func (w *Rewriter) Rewrite(ctx context.Context, r pastsql.Rewrite) error {
 // Refile replaces readings in the files alone, because queries and repairs have followed already.
 func (w *Rewriter) Refile(ctx context.Context, devices []string, arrived windows.Span, read history.Reread) error {
 	// A copy that began before the change may have rows without it, so those must be in the files first.
-	if err := w.Recorder.Flush(ctx); err != nil {
+	if err := w.Recorder.FlushHistories(ctx); err != nil {
 		return err
 	}
 

@@ -53,6 +53,14 @@ func (c *columnWriter) addWord(w int64) {
 	c.words = append(c.words, w)
 }
 
+func (c *columnWriter) addBit(bit bool) {
+	if bit {
+		c.addWord(1)
+	} else {
+		c.addWord(0)
+	}
+}
+
 func addText[T string | []byte](c *columnWriter, text T) {
 	c.addValue()
 	c.text = append(binary.LittleEndian.AppendUint32(c.text, uint32(len(text))), text...)

@@ -1,8 +1,8 @@
 // Package rowfile writes, merges and reads the Parquet files of the history.
 //
 // Every file has the same columns, and one more if it has the readings of device types. It may also have
-// columns for the frequent members of its payloads, which package shred chooses and fills. Its rows are
-// sorted by key, time, partition and offset.
+// columns for the frequent members of its payloads, which package shred chooses and fills, and it ends with the
+// times and versions of its rows in a form for other programs. Its rows are sorted by key, time, partition and offset.
 // docs/internals/formats/history-files.md describes the format.
 //
 //   - A [Buffer] sorts rows in memory and writes them as a file.

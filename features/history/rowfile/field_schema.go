@@ -42,10 +42,16 @@ func fieldsNode(columns []history.Field) parquet.Node {
 	return root
 }
 
-func marksNode() parquet.Node {
+// spanName is a further mark in the files of topics. It sorts after the others, so earlier releases find those.
+const spanName = "span"
+
+func marksNode(topic bool) parquet.Node {
 	group := parquet.Group{}
 	for i, name := range markNames {
 		group[name] = leafNode(history.Integer, i != lagMark)
+	}
+	if topic {
+		group[spanName] = leafNode(history.Integer, false)
 	}
 	return group
 }
@@ -71,6 +77,9 @@ type storedFields struct {
 	list   []history.Field
 	first  int // the index of the first field among all columns
 	layout *shred.Layout
+
+	// span and current are the indexes of those columns, or 0 if the file lacks them.
+	span, current int
 }
 
 // readFields returns nil if the file has no columns for fields, or has them in a later version.
@@ -82,6 +91,9 @@ func readFields(f *parquet.File) *storedFields {
 	s := &storedFields{}
 	addStoredFields(s, group)
 	s.layout = shred.NewLayout(s.list)
+	if current := f.Root().Column(currentName); current != nil {
+		s.span, s.current = s.first+len(s.list)+markCount, current.Index()
+	}
 	return s
 }
 

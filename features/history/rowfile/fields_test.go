@@ -74,6 +74,7 @@ func TestTheLibraryReadsTheDocumentedFields(t *testing.T) {
 		required int64 omitted (INT(64,true));
 		required int64 others (INT(64,true));
 	}
+	required int64 measured (TIMESTAMP(isAdjustedToUTC=true,unit=MILLIS));
 }`
 	// The released version refuses any other version, and finds its columns by their positions.
 	version, _ := f.Lookup(formatKey)
@@ -89,7 +90,8 @@ func TestTheLibraryReadsTheDocumentedFields(t *testing.T) {
 		got = append(got, fmt.Sprint(row[bodyColumn+1:]))
 	}
 	if want := []string{
-		"[3d 1 true 21 8 0 0 0]", "[2d <null> false 21.5 8 0 2 549755813888]", "[<null> 3 <null> 21 0 -10000000 0 0]", "[<null> <null> <null> <null> 0 0 0 -9223372036854775808]",
+		"[3d 1 true 21 8 0 0 0 1767225600000]", "[2d <null> false 21.5 8 0 2 549755813888 1767225600000]",
+		"[<null> 3 <null> 21 0 -10000000 0 0 1767225599000]", "[<null> <null> <null> <null> 0 0 0 -9223372036854775808 1767225600000]",
 	}; !slices.Equal(got, want) {
 		t.Errorf("the rows are %q", got)
 	}

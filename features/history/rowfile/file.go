@@ -75,6 +75,9 @@ func (f *File) HasReadings() bool {
 	return parsedOf(f).Root().Column(columnNames[readingsColumn]) != nil
 }
 
+// HasMeasured reports whether the file has the column with the time of measurement. Earlier releases wrote none.
+func (f *File) HasMeasured() bool { return parsedOf(f).Root().Column(measuredName) != nil }
+
 func (f *File) wrap(err error) error { return &history.FileError{Name: f.name, Err: err} }
 
 // With returns a File that shares the parsed footer of f, but reads the pages from r. A cache can

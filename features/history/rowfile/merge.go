@@ -9,6 +9,7 @@ import (
 
 	"github.com/gemello/gemello/features/history/shred"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows/rowid/newest"
 )
 
 // Merge writes the rows of all files to w as one file. It needs about 1 MiB of memory for each file,
@@ -17,6 +18,22 @@ import (
 //
 // The columns for fields are filled from the bodies again, so the inputs may have any columns or none.
 func Merge(ctx context.Context, w io.Writer, files []*File, fields shred.Plan) (Summary, error) {
+	return MergeVersions(ctx, w, files, fields, func(newest.Place, *history.Row) Fate { return Current })
+}
+
+// Fate says what a merge does with a row.
+type Fate int
+
+// The fates of a row.
+const (
+	Current  Fate = iota
+	Outdated      // the row is replaced or withdrawn, and is kept with that mark
+	Dropped
+)
+
+// MergeVersions is [Merge] for the files of a topic. The place of a row has the index of its file, and its number in
+// that file.
+func MergeVersions(ctx context.Context, w io.Writer, files []*File, fields shred.Plan, fateOf func(newest.Place, *history.Row) Fate) (Summary, error) {
 	out := NewWriter(w, WriterOptions{
 		BinaryKeys: slices.ContainsFunc(files, func(f *File) bool { return f.summary.BinaryKeys }),
 		Readings:   slices.ContainsFunc(files, (*File).HasReadings),
@@ -24,8 +41,8 @@ func Merge(ctx context.Context, w io.Writer, files []*File, fields shred.Plan) (
 	})
 	all := history.Filter{From: math.MinInt64, To: math.MaxInt64, Columns: history.AllColumns}
 	var open cursors
-	for _, f := range files {
-		c := new(cursor)
+	for i, f := range files {
+		c := &cursor{place: newest.Place{Part: int32(i), Row: -1}}
 		c.scanner.begin(f, parsedOf(f).RowGroups(), all, mergeReadAhead)
 		if more, err := c.advance(ctx); err != nil {
 			return Summary{}, err
@@ -35,8 +52,10 @@ func Merge(ctx context.Context, w io.Writer, files []*File, fields shred.Plan) (
 	}
 	heap.Init(&open)
 	for len(open) > 0 {
-		if err := out.Write(&open[0].row); err != nil {
-			return Summary{}, err
+		if fate := fateOf(open[0].place, &open[0].row); fate != Dropped {
+			if err := out.write(&open[0].row, fate == Current); err != nil {
+				return Summary{}, err
+			}
 		}
 		switch more, err := open[0].advance(ctx); {
 		case err != nil:
@@ -53,6 +72,7 @@ func Merge(ctx context.Context, w io.Writer, files []*File, fields shred.Plan) (
 // cursor is the next row of a file that is being merged.
 type cursor struct {
 	row     history.Row
+	place   newest.Place
 	scanner scanner
 	batch   *history.Batch
 	index   int // of the row after row
@@ -67,6 +87,7 @@ func (c *cursor) advance(ctx context.Context) (more bool, err error) {
 	}
 	c.row = c.batch.Row(c.index)
 	c.index++
+	c.place.Row++
 	return true, nil
 }
 

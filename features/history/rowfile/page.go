@@ -1,6 +1,7 @@
 package rowfile
 
 import (
+	"cmp"
 	"math/bits"
 	"slices"
 
@@ -23,9 +24,11 @@ type page struct {
 	sources []shred.Source // by column
 	slots   []*slot        // by column; nil for a field without a column in the file
 	marks   [markCount]slot
+	labels  []slot  // the span and the column current, if the file has them
 	fields  []*slot // each used field once, and then spare slots
 	used    int     // of fields
 	times   parquet.ColumnIndex
+	modules bool // the row group has messages of modules
 
 	from              int64 // the first row of the stretch
 	rows              int
@@ -52,6 +55,14 @@ func (p *page) begin(s *scanner) {
 	for i := range p.marks {
 		c := &p.marks[i]
 		c.index, c.name, c.kind = stored.first+len(stored.list)+i, marksGroup+"."+markNames[i], history.Integer
+	}
+
+	p.labels = p.labels[:0]
+	if stored.current > 0 {
+		p.labels = resized(p.labels, 2)
+		span, current := &p.labels[0], &p.labels[1]
+		span.index, span.name, span.kind = stored.span, marksGroup+"."+spanName, history.Integer
+		current.index, current.name, current.kind = stored.current, currentName, history.Boolean
 	}
 }
 
@@ -80,6 +91,11 @@ func (p *page) each(yield func(*slot) bool) {
 			return
 		}
 	}
+	for i := range p.labels {
+		if !yield(&p.labels[i]) {
+			return
+		}
+	}
 	for _, c := range p.fields[:p.used] {
 		if !yield(c) {
 			return
@@ -91,6 +107,7 @@ func (p *page) beginGroup(group parquet.RowGroup) (err error) {
 	if p.times, err = chunkOf(group, timeColumn).ColumnIndex(); err != nil {
 		return damaged("%v", err)
 	}
+	p.modules = metadataOf(p.s.file, group, moduleColumn).Statistics.NullCount < group.NumRows()
 	for c := range p.each {
 		if err := c.open(p.s.file, group); err != nil {
 			return err
@@ -108,6 +125,12 @@ func (p *page) readStretch() error {
 	keys.seek(p.from)
 	times.seek(p.from)
 	end := min(p.from+history.MaxPageRows, keys.end, times.end)
+	if s.opened&positionColumns == positionColumns {
+		for _, c := range [...]*column{&s.columns[partitionColumn], &s.columns[offsetColumn]} {
+			c.seek(p.from)
+			end = min(end, c.end)
+		}
+	}
 	for c := range p.each {
 		c.seek(p.from)
 		end, c.shown = min(end, c.end), false
@@ -157,12 +180,34 @@ func (p *page) IsWhole() bool {
 	return int64(p.rows) == c.end-c.first
 }
 
-// slotAt returns the slot of a field or of the lag. It returns nil for a field without a column.
-func (p *page) slotAt(column int) *slot {
-	if column == history.LagColumn {
-		return &p.marks[lagMark]
+const positionColumns = history.Partition | history.Offset
+
+// Positions implements [history.Page].
+func (p *page) Positions() ([]int32, []int64, error) {
+	partitions, offsets := &p.s.columns[partitionColumn], &p.s.columns[offsetColumn]
+	if err := cmp.Or(partitions.load(), offsets.load()); err != nil {
+		return nil, nil, p.wrap(err)
 	}
-	return p.slots[column]
+
+	return partitions.ints32[p.from-partitions.first:][:p.rows], offsets.ints64[p.from-offsets.first:][:p.rows], nil
+}
+
+// HasModules implements [history.Page].
+func (p *page) HasModules() bool { return p.modules }
+
+// slotAt returns the slot of any column but the key and the time, or nil if the file lacks the column.
+func (p *page) slotAt(column int) *slot {
+	switch {
+	case column >= 0:
+		return p.slots[column]
+	case column == history.LagColumn:
+		return &p.marks[lagMark]
+	case len(p.labels) == 0:
+		return nil
+	case column == history.SpanColumn:
+		return &p.labels[0]
+	}
+	return &p.labels[1]
 }
 
 // Bounds implements [history.Page].

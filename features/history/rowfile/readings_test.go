@@ -39,7 +39,8 @@ func TestAFileOfAnEarlierReleaseMergesWithReadings(t *testing.T) {
 		return f, version
 	}
 	alone, version := merge(old)
-	if parsedOf(alone).Schema().String() != parsedOf(old).Schema().String() || version != "1" || alone.summary.Measured != (history.Period{From: created, To: summary.MaxTime + 1}) {
+	hasOldColumns := strings.HasPrefix(parsedOf(alone).Schema().String(), strings.TrimSuffix(parsedOf(old).Schema().String(), "}"))
+	if !hasOldColumns || old.HasMeasured() || !alone.HasMeasured() || version != "1" || alone.summary.Measured != (history.Period{From: created, To: summary.MaxTime + 1}) {
 		t.Errorf("without readings, the file has the version %s and the summary %+v", version, alone.summary)
 	}
 
@@ -51,7 +52,7 @@ func TestAFileOfAnEarlierReleaseMergesWithReadings(t *testing.T) {
 	both, version := merge(old, open(t, data, summary))
 	got, err := read(both, everything)
 	if err != nil || !equalRows(got, append(rows, row)) || version != "2" || both.summary.Measured.From != driven ||
-		!strings.HasSuffix(parsedOf(both).Schema().String(), "body;\n\toptional binary readings (STRING);\n}") {
+		!strings.Contains(parsedOf(both).Schema().String(), "body;\n\toptional binary readings (STRING);\n") {
 		t.Errorf("with readings, the file has the version %s, the summary %+v and the rows %v (%v)", version, both.summary, got, err)
 	}
 	if err := NewWriter(io.Discard, WriterOptions{}).Write(&row); !errors.Is(err, errReadings) {

@@ -162,6 +162,7 @@ func TestTheLibraryReadsTheDocumentedColumns(t *testing.T) {
 	required int64 offset (INT(64,true));
 	optional binary properties (STRING);
 	required binary body;
+	required int64 measured (TIMESTAMP(isAdjustedToUTC=true,unit=MILLIS));
 }`
 	if got := f.Schema().String(); got != want {
 		t.Errorf("the schema is\n%s", got)
@@ -170,7 +171,7 @@ func TestTheLibraryReadsTheDocumentedColumns(t *testing.T) {
 	reader := f.RowGroups()[0].Rows()
 	defer reader.Close()
 	n, _ := reader.ReadRows(rows)
-	if got := fmt.Sprintf("%s", rows[:n]); got != "[[a m 3 0 4 {\"k\":\"v\"} {}] [b <null> 2 1 9 <null> \xff]]" {
+	if got := fmt.Sprintf("%s", rows[:n]); got != "[[a m 3 0 4 {\"k\":\"v\"} {} 3] [b <null> 2 1 9 <null> \xff 2]]" {
 		t.Errorf("the rows are %q", got)
 	}
 }

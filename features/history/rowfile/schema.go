@@ -32,6 +32,10 @@ const (
 
 var columnNames = [columnCount]string{"device", "module", "time", "partition", "offset", "properties", "body", "readings"}
 
+// The last columns of a file are for other programs, so that those need to know neither marks nor labels. Only the
+// files of topics have the last three. Like the fields, these columns do not change the format's version.
+const measuredName, startName, endName, currentName = "measured", "period_start", "period_end", "current"
+
 // The codecs keep pools of compressors, which are expensive to create. Most small files are merged
 // within an hour, so they get the faster level.
 var (
@@ -51,6 +55,12 @@ type Summary struct {
 	Measured history.Period `json:"measured,omitzero"`
 	// Labels describes the versions in the file of a topic. It is zero if they are unknown, like Measured.
 	Labels newest.Summary `json:"labels,omitzero"`
+	// Periods is zero unless all rows have a label.
+	Periods history.Periods `json:"periods,omitzero"`
+
+	// FirstOffsets is set for the file of a topic.
+	FirstOffsets Offsets `json:"firstOffsets,omitempty"`
+
 	// The file's last FooterBytes hold its page index and its footer. FooterCRC is their CRC-32 (IEEE).
 	FooterBytes int64  `json:"footerBytes"`
 	FooterCRC   uint32 `json:"footerCrc"`
@@ -101,7 +111,14 @@ func schema(o WriterOptions) parquet.Node {
 	}
 	if len(o.Fields.Columns) > 0 {
 		add(fieldsGroup, fieldsNode(o.Fields.Columns))
-		add(marksGroup, marksNode())
+		add(marksGroup, marksNode(o.Fields.Topic))
+	}
+
+	add(measuredName, parquet.Timestamp(parquet.Millisecond))
+	if o.Fields.Topic {
+		add(startName, parquet.Optional(parquet.Timestamp(parquet.Millisecond)))
+		add(endName, parquet.Optional(parquet.Timestamp(parquet.Millisecond)))
+		add(currentName, parquet.Leaf(parquet.BooleanType))
 	}
 	return root
 }

@@ -8,6 +8,7 @@ import (
 	"io"
 	"math"
 	"runtime"
+	"slices"
 	"unicode/utf8"
 
 	"github.com/parquet-go/parquet-go/format"
@@ -16,7 +17,6 @@ import (
 	"github.com/gemello/gemello/features/history/shred"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/rowid/newest"
 )
 
 const (
@@ -59,11 +59,12 @@ type Writer struct {
 	out      output
 	summary  Summary
 	typed    bool            // the file has the column of readings
-	record   *newest.Record  // the current row; nil unless the file is of a topic
+	topic    *topicWriter    // nil unless the file is of a topic
 	last     history.Row     // only the columns that decide the order
 	splitter *shred.Splitter // nil if the file has no columns for fields
 
 	columns []columnWriter
+	derived int // the index of the column with the time of measurement
 	encoder pageEncoder
 	meta    format.FileMetaData
 	chunks  []writtenChunk // of all row groups
@@ -81,7 +82,7 @@ func NewWriter(w io.Writer, o WriterOptions) *Writer {
 		meta: format.FileMetaData{Version: 2, CreatedBy: createdBy, KeyValueMetadata: []format.KeyValue{{Key: formatKey, Value: plainVersion}}},
 	}
 	if o.Fields.Topic {
-		file.record = new(newest.Record)
+		file.topic = newTopicWriter(o.Fields.Columns)
 	}
 	if o.Fast {
 		file.encoder.codec = fastCodec
@@ -94,6 +95,7 @@ func NewWriter(w io.Writer, o WriterOptions) *Writer {
 		file.meta.KeyValueMetadata = append(file.meta.KeyValueMetadata, format.KeyValue{Key: fieldsKey, Value: fieldsVersion})
 	}
 	file.addNode("row", schema(o), nil)
+	file.derived = slices.IndexFunc(file.columns, func(c columnWriter) bool { return c.path[0] == measuredName })
 	file.columns[keyColumn].dictionary.sorted = true
 	for _, c := range file.columns[keyColumn+1:] { // readers of every release need the dictionary of the keys
 		if c.dictionary != nil {
@@ -105,7 +107,10 @@ func NewWriter(w io.Writer, o WriterOptions) *Writer {
 }
 
 // Write adds a row. It does not keep the row's bytes.
-func (w *Writer) Write(r *history.Row) error {
+func (w *Writer) Write(r *history.Row) error { return w.write(r, true) }
+
+// write adds a row. current says that the row is neither replaced nor withdrawn.
+func (w *Writer) write(r *history.Row, current bool) error {
 	s := &w.summary
 	if s.Rows > 0 && compareRows(&w.last, r) > 0 {
 		return errOrder
@@ -123,10 +128,7 @@ func (w *Writer) Write(r *history.Row) error {
 	s.Rows, s.MinTime, s.MaxTime = s.Rows+1, min(s.MinTime, r.Time), max(s.MaxTime, r.Time)
 	least, greatest := measured.Bounds(r)
 	s.Measured = history.Period{From: min(s.Measured.From, least), To: max(s.Measured.To, min(greatest, math.MaxInt64-1)+1)}
-	if w.record != nil {
-		r.Describe(w.record)
-		s.Labels.Add(w.record)
-	}
+	w.addDerived(r, least, greatest, current)
 
 	c := w.columns
 	addText(&c[keyColumn], r.Key)
@@ -158,6 +160,21 @@ func (w *Writer) Write(r *history.Row) error {
 	return w.out.err
 }
 
+// addDerived fills the columns for other programs. least and greatest are the row's [measured.Bounds].
+func (w *Writer) addDerived(r *history.Row, least, greatest int64, current bool) {
+	c := w.columns[w.derived:]
+	switch {
+	case w.topic != nil:
+		c[0].addWord(w.topic.enter(r, &w.summary))
+		w.topic.addPeriod(&c[1], &c[2])
+		c[3].addBit(current)
+	case least == greatest:
+		c[0].addWord(least)
+	default: // the readings of a batch have several times
+		c[0].addWord(measured.Message(r))
+	}
+}
+
 // addBytes adds to a column whose pages end by their size. An optional column stores empty text as NULL.
 func (w *Writer) addBytes(column int, text []byte) {
 	c := &w.columns[column]
@@ -174,8 +191,14 @@ func (w *Writer) addBytes(column int, text []byte) {
 func (w *Writer) addFields(r *history.Row) {
 	s := w.splitter
 	s.Split(r)
-	marks := w.columns[len(w.columns)-markCount:]
-	fields := w.columns[len(w.columns)-markCount-len(s.Values):]
+	end := w.derived
+	if w.topic != nil {
+		end--
+		w.columns[end].addWord(int64(w.topic.mark(r, s)))
+	}
+
+	marks := w.columns[end-markCount:]
+	fields := w.columns[end-markCount-len(s.Values):]
 	for i := range s.Values {
 		switch c, v := &fields[i], &s.Values[i]; v.Kind() {
 		case windows.Null:
@@ -188,11 +211,7 @@ func (w *Writer) addFields(r *history.Row) {
 		case windows.Bigint:
 			c.addWord(v.Bigint())
 		default:
-			if v.Bit() {
-				c.addWord(1)
-			} else {
-				c.addWord(0)
-			}
+			c.addBit(v.Bit())
 		}
 	}
 	marks[integersMark].addWord(int64(s.Marks.Integers))
@@ -240,6 +259,9 @@ func (w *Writer) Close() (Summary, error) {
 	}
 	s := w.summary
 	s.Bytes, s.FooterBytes, s.FooterCRC = w.out.size, w.out.footerSize, w.out.footerCRC
+	if w.topic != nil {
+		w.topic.finish(&s)
+	}
 	if s.Rows == 0 {
 		s.MinTime, s.MaxTime, s.Measured = 0, 0, history.Period{}
 	}

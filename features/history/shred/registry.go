@@ -24,14 +24,18 @@ const (
 // never change it, but return another registry.
 //
 // A field keeps its type and its spelling for as long as any file has its column. Other programs read many
-// files as one table, and would fail otherwise. The hub's own queries do not depend on the registry, because
-// each file describes its columns.
+// files as one table, and would fail otherwise. Only a device type can change the type, and the files with the
+// earlier type are then written again. The hub's own queries do not depend on the registry, because each file
+// describes its columns.
 type Registry []Entry
 
 // Entry is a field of a [Registry].
 type Entry struct {
 	history.Field
 	Use
+
+	// Retyped is the number of the manifest that was current when the field last changed its type, or 0.
+	Retyped int64 `json:"retyped,omitempty"`
 }
 
 // Use says when a field was last used.
@@ -56,11 +60,19 @@ func (r Registry) Choose(s *Sample, declared []history.Field, now Use) ([]histor
 		values int64
 	}
 	var choices []choice
+	types := declaredTypes(declared)
 	for i := range r {
-		c := choice{Entry: &r[i]}
-		if t := s.tallies[string(appendKey(nil, c.Path))]; t != nil {
-			// The devices send another type now. Without new columns, the field's files end, and so does its type.
-			if c.values = t.fitting[c.Type]; 10*c.values < t.values && t.values >= 16 {
+		c, key := choice{Entry: &r[i]}, string(appendKey(nil, r[i].Path))
+		if t := s.tallies[key]; t != nil {
+			// A declared type waits for its first value, so a type without devices does not empty the column.
+			if want := types[key]; want != c.Type && t.fitting[want] > 0 {
+				c.Type, c.Retyped = want, now.Number
+			}
+
+			// If the devices have changed the type, the field's files end without new columns, and so does its type.
+			c.values = t.fitting[c.Type]
+			hasOtherType := 10*c.values < t.values && t.values >= 16
+			if hasOtherType && types[key] != c.Type {
 				continue
 			}
 		}
@@ -145,7 +157,7 @@ func (r Registry) add(f history.Field, use Use) Registry {
 		}
 		copy(f.Path, e.Path[:shared])
 	}
-	return append(r, Entry{f, use})
+	return append(r, Entry{Field: f, Use: use})
 }
 
 // With returns a registry that also has the fields of an existing file. Files must be added from the newest
@@ -173,4 +185,21 @@ func (r Registry) Fields() (fields []history.Field) {
 	}
 	slices.SortFunc(fields, byPath)
 	return fields
+}
+
+// Retyped returns the greatest [Entry.Retyped].
+func (r Registry) Retyped() (number int64) {
+	for i := range r {
+		number = max(number, r[i].Retyped)
+	}
+	return number
+}
+
+// Contradicts reports whether the registry has another type for one of the columns of a file.
+func (r Registry) Contradicts(columns []history.Field) bool {
+	return slices.ContainsFunc(r, func(e Entry) bool {
+		return e.Retyped > 0 && slices.ContainsFunc(columns, func(c history.Field) bool {
+			return c.Type != e.Type && slices.EqualFunc(c.Path, e.Path, strings.EqualFold)
+		})
+	})
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/rowid/newest"
 )
 
 const (
@@ -41,7 +40,6 @@ type Splitter struct {
 	plan    Plan
 	layout  *Layout
 	walker  jsontext.Walker
-	record  newest.Record
 	objects []object // by node.index
 	open    []*object
 	row     int64
@@ -93,12 +91,6 @@ func (s *Splitter) Split(r *history.Row) {
 	if s.Marks.Lag = int64(lag); !dated || !s.walker.Walk(objectOf(r), s) || s.Marks.Others&Unsplit != 0 {
 		clear(s.Values)
 		s.Marks = Marks{Integers: s.Marks.Integers, Others: Unsplit}
-	}
-	if s.plan.Topic {
-		r.Describe(&s.record)
-		if s.record.Labeled { // a table needs the time of an unsplit row too
-			s.Marks.Lag = int64(s.record.Label.End - windows.TickOfMillis(r.Time))
-		}
 	}
 }
 

@@ -15,7 +15,15 @@ type Status struct {
 	MaxBytes int64  `json:"maxBytes"`
 	// Sources has the devices first, and then the topics by name.
 	Sources  []Source  `json:"sources"`
+	Results  Results   `json:"results,omitzero"`
 	Problems []Problem `json:"problems"`
+}
+
+// Results describes the files of the result topics that have no history. They do not count towards MaxBytes.
+type Results struct {
+	Topics int   `json:"topics"`
+	Rows   int64 `json:"rows"`
+	Bytes  int64 `json:"bytes"`
 }
 
 // Source is the history of the devices or of one topic.

@@ -1,4 +1,4 @@
-// Package topics stores which topics have a history, in the hub's settings
+// Package topics stores which topics have a history or a mirror, in the hub's settings
 // (docs/internals/formats/settings.md).
 //
 // A history belongs to one topic, not to its name. Users get the right to read a topic by name, so a

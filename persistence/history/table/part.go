@@ -18,6 +18,12 @@ type part struct {
 	info   history.PartInfo // of the source
 	number int32
 	damage error // that Open has met
+
+	// compared has the ends of the windows whose rows go into the table's index.
+	compared windows.Span
+
+	// excluded says that the caller wants none of the rows, which can still replace those of other parts.
+	excluded bool
 }
 
 // Info implements [history.Part].
@@ -33,16 +39,22 @@ func (p *part) Info() history.PartInfo {
 	return info
 }
 
-// standsAlone reports whether the summaries show that no row of p has another version in any of the parts.
-func (p *part) standsAlone(parts []*part) bool {
-	own, together := p.info.Labels, p.info.Labels
-	for _, other := range parts {
-		labels := other.info.Labels
-		if labels.HasWindows(windows.BetweenMillis(own.FirstEnd, own.LastEnd)) || (labels.Unlabeled > 0 && other.info.MaxTime >= own.FirstEnd) {
-			together.Merge(labels)
-		}
-	}
-	return together.IsOneRun()
+// ends returns the ends of the part's windows.
+func (p *part) ends() windows.Span {
+	return windows.BetweenMillis(p.info.Labels.FirstEnd, p.info.Labels.LastEnd)
+}
+
+// isResolved reports whether a scan can tell which rows count, as long as no other part has their windows.
+func (p *part) isResolved() bool { return p.info.Current == history.AllCurrent || p.readsCurrent() }
+
+// readsCurrent reports whether the part's pages tell the rows that count from those that do not.
+func (p *part) readsCurrent() bool {
+	return p.info.Current == history.SomeCurrent && p.info.Paged && !p.table.o.Withdrawn
+}
+
+// isInRange reports whether the table selects all rows of the part.
+func (p *part) isInRange() bool {
+	return !p.table.byArrival && p.info.Labels.Unlabeled == 0 && p.table.o.Windows.Covers(p.ends())
 }
 
 // describe is a [newest.Scan] of the part.
@@ -58,8 +70,9 @@ func (p *part) describe(ctx context.Context, need *newest.Need, visit func(*newe
 	c := cursor{part: p}
 	return p.source.Scan(ctx, func(b *history.Batch) error {
 		err := c.walk(b, func(i int) error {
-			isNeeded := need.Ends.HasMillis(c.end) && (labels.Revisions > 0 || p.table.o.Windows.HasMillis(c.end))
-			if c.record.Labeled && !isNeeded {
+			isNeeded := need.Ends.HasMillis(c.end) && p.compared.HasMillis(c.end)
+			canMatter := labels.Revisions > 0 || p.table.o.Windows.HasMillis(c.end)
+			if c.record.Labeled && (!isNeeded || !canMatter) {
 				return nil
 			}
 			if b.Page != nil {
@@ -85,29 +98,39 @@ func (p *part) Scan(ctx context.Context, visit func(*history.Batch) error) error
 	}
 	c := cursor{part: p}
 	var kept history.Batch
-	return p.source.Scan(ctx, func(b *history.Batch) error {
+	keepsAll := p.isInRange() && p.compared.IsEmpty()
+
+	return p.source.Scan(ctx, func(b *history.Batch) (err error) {
 		kept.Reset()
 		kept.Page = b.Page
-		err := c.walk(b, func(i int) error {
-			switch r := &c.record; {
-			case r.Outside || p.table.index.Hides(r.Place):
-			case b.Page != nil:
-				kept.Selected.Add(i)
-				kept.Len++
-			case r.Labeled:
-				kept.Append(&c.row)
-				kept.Window = append(kept.Window, r.Label.End)
-			default:
-				kept.Append(&c.row)
-				kept.Window = append(kept.Window, windows.Unset)
-			}
-			return nil
-		})
+		if b.Page != nil && keepsAll {
+			kept.Selected, kept.Len = b.Selected, b.Len
+		} else {
+			err = c.keep(b, &kept)
+		}
+
+		if err == nil && p.readsCurrent() {
+			err = keepCurrent(&kept)
+		}
 		if err != nil || kept.Len == 0 {
 			return err
 		}
 		return visit(&kept)
 	})
+}
+
+// keepCurrent removes the rows of a page that a merge has found to be replaced or withdrawn.
+func keepCurrent(b *history.Batch) error {
+	marks, err := b.Page.Vector(history.CurrentColumn)
+	if err != nil {
+		return err
+	}
+
+	var current history.RowSet
+	history.AddBetween(&current, marks.Codes, 1, 1)
+	b.Selected.And(&current)
+	b.Len = b.Selected.Len()
+	return nil
 }
 
 // cursor is the current row in one scan of a part. In a page, it reads only the times: the row is not set,
@@ -118,6 +141,25 @@ type cursor struct {
 	row    history.Row
 	record newest.Record
 	end    int64 // of a labeled row's window, in Unix milliseconds
+}
+
+// keep adds the rows of a batch to another, unless they are outside the range or the index hides them.
+func (c *cursor) keep(b, kept *history.Batch) error {
+	return c.walk(b, func(i int) error {
+		switch r := &c.record; {
+		case r.Outside || c.part.table.index.Hides(r.Place):
+		case b.Page != nil:
+			kept.Selected.Add(i)
+			kept.Len++
+		case r.Labeled:
+			kept.Append(&c.row)
+			kept.Window = append(kept.Window, r.Label.End)
+		default:
+			kept.Append(&c.row)
+			kept.Window = append(kept.Window, windows.Unset)
+		}
+		return nil
+	})
 }
 
 // walk moves to each row of a batch, and calls visit with the row's index.

@@ -19,6 +19,10 @@ type Options struct {
 	// Windows selects the rows with a label by the ends of their windows. If it is zero, the filter selects
 	// them by the arrival of their newest version.
 	Windows windows.Span
+	// Bounds has, for some columns in lower case, the only times that the caller wants. The table may then leave out
+	// rows in which such a column is an edge of the window, but the caller must still select the rows.
+	Bounds map[string]windows.Span
+
 	// Withdrawn keeps a withdrawn row if it is the newest version.
 	Withdrawn bool
 	// MaxMemory is what Open may use until it returns, in bytes; 0 is 32 MiB.
@@ -54,7 +58,8 @@ func Open(ctx context.Context, r history.Reader, topic string, f history.Filter,
 	if err := t.open(ctx, r, topic, f); err != nil {
 		return nil, err
 	}
-	if err := t.resolve(ctx); err != nil {
+	ends := t.boundedEnds()
+	if err := t.resolve(ctx, ends); err != nil {
 		t.Close()
 		return nil, err
 	}
@@ -64,7 +69,7 @@ func Open(ctx context.Context, r history.Reader, topic string, f history.Filter,
 	if t.byArrival {
 		wanted = t.o.Windows.Join(t.arrival)
 	}
-	t.Reported = t.Doubts.Reported(doubts.Selection{Ends: wanted, Values: o.Values})
+	t.Reported = t.Doubts.Reported(doubts.Selection{Ends: wanted.Common(ends), Values: o.Values})
 	t.Warnings = t.Doubts.AddWarning(slices.Concat(t.Warnings, t.index.Warnings(topic)), t.Reported)
 	return t, nil
 }
@@ -109,8 +114,8 @@ func summarize[Part history.Part](parts []Part, counts func(history.PartInfo) bo
 	return all
 }
 
-// resolve builds the index, and makes the parts use it.
-func (t *Table) resolve(ctx context.Context) (err error) {
+// resolve builds the index, and makes the parts use it. The caller wants only the windows with some ends.
+func (t *Table) resolve(ctx context.Context, ends windows.Span) (err error) {
 	all := summarize(t.Parts, nil)
 	if !all.IsTable() {
 		return nil
@@ -120,13 +125,12 @@ func (t *Table) resolve(ctx context.Context) (err error) {
 	for i, p := range t.Parts {
 		// The revisions of other windows can only replace rows without a label.
 		if info := p.Info(); all.Unlabeled > 0 || info.Labels.HasWindows(t.o.Windows) {
-			parts = append(parts, &part{table: t, source: p, info: info, number: int32(i)})
+			parts = append(parts, &part{table: t, source: p, info: info, number: int32(i), excluded: t.excludes(&info)})
 		}
 	}
-	compared := parts
-	if all.Records() >= newest.ManyRecords {
-		compared = slices.DeleteFunc(slices.Clone(parts), func(p *part) bool { return p.standsAlone(parts) })
-	}
+	planComparisons(parts, all)
+	compared := slices.DeleteFunc(slices.Clone(parts), func(p *part) bool { return p.compared.IsEmpty() })
+
 	scan := func(need *newest.Need, visit func(*newest.Record)) error {
 		for _, p := range compared {
 			err := p.describe(ctx, need, visit)
@@ -138,10 +142,13 @@ func (t *Table) resolve(ctx context.Context) (err error) {
 		}
 		return nil
 	}
-	t.index, err = newest.Resolve(scan, summarize(compared, nil), newest.Options{MaxMemory: t.o.MaxMemory, Withdrawn: t.o.Withdrawn, Explains: t.Doubts.Explains})
+	needsNoWarning := func(l *rowid.Label) bool { return !ends.Has(l.End) || t.Doubts.Explains(l) }
+	t.index, err = newest.Resolve(scan, summarize(compared, nil), newest.Options{MaxMemory: t.o.MaxMemory, Withdrawn: t.o.Withdrawn, Explains: needsNoWarning})
 	t.Parts = nil
 	for _, p := range parts {
-		t.Parts = append(t.Parts, p)
+		if !p.excluded {
+			t.Parts = append(t.Parts, p)
+		}
 	}
 	slices.SortStableFunc(t.Parts, func(a, b history.Part) int { return cmp.Compare(a.Info().MinTime, b.Info().MinTime) })
 	return err
