@@ -39,7 +39,7 @@ func (q *Query) DescribeScan(projects bool) (w ScanWork) {
 	}
 	plan := q.columnPlan
 	if plan == nil {
-		w.RowByRow = []string{"all records, because of APPLY, DEDUPLICATE BY, CREATE TABLE, JavaScript or the query's size"}
+		w.RowByRow = []string{"all records, because of APPLY, CREATE TABLE, JavaScript or the query's size"}
 		return w
 	}
 	w.addFormula(plan.Time)

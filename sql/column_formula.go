@@ -18,6 +18,9 @@ type Formula struct {
 	Term  Term          // of LoopColumn
 	// Op is the operator of LoopArithmetic and LoopCompare.
 	Op string
+	// SubtractsTimes says that LoopArithmetic can take two times, which a pipeline cannot.
+	SubtractsTimes bool
+
 	// Not inverts LoopCompare and LoopIsNull.
 	Not bool
 	// To is the kind of the results of LoopConvert and LoopMath.
@@ -60,6 +63,9 @@ type Term struct {
 	// Path is the member of the payload, or nil. If there is also an Origin, the member goes first unless it is NULL.
 	Path   []string
 	Origin Origin
+
+	// Twin is the path that [Scanner.TwinPaths] has for a term with the origin FromTwin.
+	Twin []string
 }
 
 // Origin is a part of the [Envelope].
@@ -68,9 +74,12 @@ type Origin uint8
 // The origins of a [Term].
 const (
 	FromSender Origin = iota + 1
+	FromTwin          // the sender's twin, or its tags at the time of measurement
 	FromArrival
 	FromMeasured
 	FromClock // the time by which the range selects records
+	FromStart // of a row's window
+	FromEnd
 )
 
 // maxFormulas bounds the formulas of all queries of a stage. Each takes a vector in each worker, and steps share
@@ -86,10 +95,13 @@ type columnPlanner struct {
 	time         *Formula
 	current      *Formula
 	timeFormulas int // within time
+
+	timedByMeasurement bool // see [Query.TimedByMeasurement]
 }
 
 func newColumnPlanner(c *compiler) *columnPlanner {
 	p := &columnPlanner{compiler: *c, time: &Formula{Loop: LoopColumn, Term: Term{Origin: FromClock}}}
+	p.timedByMeasurement = c.q.Timestamp != nil && c.q.TimedByMeasurement()
 	p.compilation, p.q = new(*c.compilation), new(*c.q)
 	p.work, p.windowed, p.inside, p.operand = 0, false, false, p.addOperand
 	p.q.Warnings, p.q.uses, p.q.metadata = nil, nil, nil
@@ -148,12 +160,16 @@ func (p *columnPlanner) formula(x syntax.Expr) *Formula {
 		return p.time
 	}
 	p.formulas++
-	f := &Formula{syntax: x}
+	f := &Formula{syntax: x, SubtractsTimes: p.o.Finite}
 	p.current = f
 	v, err := p.node(x)
 	if err == nil && v.column > 0 {
 		f.Term = termOf(&p.q.fields[v.column-1])
 	}
+	if term, ok := p.tagsTerm(x); ok && err == nil {
+		f.Term = term
+	}
+
 	reads := p.readsRecord()
 	switch {
 	case f.Term.Path != nil || f.Term.Origin != 0:
@@ -167,6 +183,20 @@ func (p *columnPlanner) formula(x syntax.Expr) *Formula {
 		f.chooseLoop()
 	}
 	return f
+}
+
+// tagsTerm returns the term of an expression that is a $tags column, unless the query has an event time other than $time.
+func (p *columnPlanner) tagsTerm(x syntax.Expr) (Term, bool) {
+	ref, isColumn := x.(*syntax.ColumnRef)
+	if !isColumn || ref.Apply > 0 || (p.q.Timestamp != nil && !p.timedByMeasurement) {
+		return Term{}, false
+	}
+
+	f, err := p.resolve(ref)
+	if err != nil || !isTags(f.path) {
+		return Term{}, false
+	}
+	return termOf(&f), true
 }
 
 // simplified returns an expression with the same values, in a form that has a loop.
@@ -195,6 +225,13 @@ func simplified(x syntax.Expr) syntax.Expr {
 func termOf(f *field) (t Term) {
 	switch f.builtin {
 	case noBuiltin:
+		if isTwin(f.path) {
+			return Term{Origin: FromTwin, Twin: twinPathOf(f.path)}
+		}
+	case builtinStart:
+		t.Origin = FromStart
+	case builtinEnd:
+		t.Origin = FromEnd
 	case builtinDevice, builtinHubDevice:
 		t.Origin = FromSender
 	case builtinEnqueued, builtinProcessed, builtinHubEnqueued:
@@ -204,7 +241,7 @@ func termOf(f *field) (t Term) {
 	default:
 		return t
 	}
-	if len(f.path) > 0 && !isTwin(f.path) {
+	if len(f.path) > 0 {
 		t.Path = f.path
 	}
 	return t

@@ -27,8 +27,11 @@ type ColumnPlan struct {
 
 	// Order has the sort keys of a query without groups, and then Time.
 	Order []OrderBy
-	// Outputs are the columns of a query with Best or with ORDER BY, unless it has a star.
+	// Outputs are the columns of a query that has Best or ORDER BY, or that feeds an operator, unless it has a star.
 	Outputs []*Formula
+
+	// Duplicates are the keys of DEDUPLICATE BY.
+	Duplicates []*Formula
 	// Best, unless it is nil, says that later stages drop all rows but the first few with the same Keys.
 	Best *Best
 }
@@ -90,8 +93,17 @@ func (q *Query) ConfirmNumber(env *Env, arg int) {
 // planColumns gives the query that has been compiled its [ColumnPlan].
 func (c *compiler) planColumns() {
 	q := c.q
-	if !c.o.Finite || c.checking || c.legacy() || len(c.faults.list) > 0 || c.tooComplex != nil ||
-		c.formulas >= maxFormulas || !q.IsLeaf() || q.Dedup != nil || len(q.applies)+len(q.fits)+len(q.functions) > 0 {
+
+	// The loops follow the rules from Rules6 on, and a stored pipeline keeps its own.
+	readsColumns := (c.o.Finite && !c.legacy()) || (c.o.Replay && q.Rules >= windows.Rules6)
+	isCompiled := !c.checking && len(c.faults.list) == 0 && c.tooComplex == nil
+	isLowered := q.Dedup == nil || q.Dedup.Deferred
+	needsPayloads := len(q.applies)+len(q.fits)+len(q.functions) > 0
+	isPlain := q.IsLeaf() && isLowered && !needsPayloads
+	if !readsColumns || !isCompiled || !isPlain {
+		return
+	}
+	if c.formulas >= maxFormulas {
 		return
 	}
 	p := newColumnPlanner(c)
@@ -120,7 +132,8 @@ func (p *columnPlanner) planRows(plan *ColumnPlan) {
 			plan.Order = append(plan.Order, OrderBy{Value: p.formula(out.expr.syntax)})
 		}
 	}
-	if !p.q.stars && (p.ranking.ranks > 0 || len(plan.Order) > 0) {
+	projects := p.ranking.ranks > 0 || len(plan.Order) > 0 || p.carrying
+	if projects && !p.q.stars {
 		for _, out := range outputs[:len(outputs)-len(plan.Order)] {
 			plan.Outputs = append(plan.Outputs, p.formula(out.expr.syntax))
 		}
@@ -129,6 +142,12 @@ func (p *columnPlanner) planRows(plan *ColumnPlan) {
 		plan.Keys, plan.Best = make([]*Formula, p.ranking.partitions), &Best{Ranks: p.ranking.ranks, Values: plan.Outputs}
 	}
 	plan.Order = append(plan.Order, OrderBy{Value: p.time})
+
+	if d := p.q.Dedup; d != nil {
+		for _, key := range d.Keys {
+			plan.Duplicates = append(plan.Duplicates, p.formula(key.syntax))
+		}
+	}
 }
 
 // setOrder gives the sort keys their directions, which are known only after the query has been compiled.

@@ -202,6 +202,7 @@ type compilation struct {
 	ranking      ranking  // of the block that is being compiled
 	formulas     int      // of that block: see maxFormulas
 	shortcutWork int      // which does not count in work
+	carrying     bool     // the query that is being compiled gives its rows to an operator
 	hasHold      bool     // a query of the script has HOLD
 	isExpression bool     // the script stands for an [Expression]
 	role         Role     // of that expression

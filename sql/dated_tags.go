@@ -3,6 +3,7 @@ package sql
 import (
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"math"
 	"slices"
 	"sort"
 )
@@ -98,16 +99,30 @@ func onlyValueOf(timeline windows.Value) (windows.Value, bool) {
 
 // ValueAt returns the value of a timeline at a time in Unix milliseconds, and whether that value is known.
 func ValueAt(timeline windows.Value, ms int64) (windows.Value, bool) {
+	v, known, _ := PeriodAt(timeline, ms)
+	return v, known
+}
+
+// PeriodAt is [ValueAt], and also returns the times that have the same result.
+func PeriodAt(timeline windows.Value, ms int64) (_ windows.Value, known bool, _ windows.Span) {
+	from, to := int64(math.MinInt64), int64(math.MaxInt64)
 	if timeline.Kind() != windows.Array { // the sender has no twin
-		return windows.Value{}, true
+		return windows.Value{}, true, windows.SpanOfMillis(from, to)
 	}
 
 	periods := timeline.Array()
-	next := sort.Search(len(periods), func(i int) bool { return periods[i].Array()[0].Bigint() > ms })
-	if period := periods[max(next-1, 0)].Array(); len(period) > 1 {
-		return period[1], true
+	at := max(sort.Search(len(periods), func(i int) bool { return periods[i].Array()[0].Bigint() > ms })-1, 0)
+	if at > 0 {
+		from = periods[at].Array()[0].Bigint()
 	}
-	return windows.Value{}, false
+	if at+1 < len(periods) {
+		to = periods[at+1].Array()[0].Bigint()
+	}
+
+	if period := periods[at].Array(); len(period) > 1 {
+		return period[1], true, windows.SpanOfMillis(from, to)
+	}
+	return windows.Value{}, false, windows.SpanOfMillis(from, to)
 }
 
 // Leaves returns the queries of the script that read records.

@@ -94,12 +94,37 @@ func (d *Dedup) Key(buf []byte, env *Env) []byte {
 		if v.IsNull() {
 			return buf[:0]
 		}
-		if buf = windows.AppendTuple(buf, v); len(buf) > maxDedupKey {
-			sum := sha256.Sum256(buf)
-			buf = append(append(buf[:0], 0xff), sum[:]...) // no tuple starts with this byte
-		}
+		buf = ExtendDedupKey(buf, v)
 	}
 	return buf
+}
+
+// ExtendDedupKey adds a value to the key in a buffer.
+func ExtendDedupKey(key []byte, v windows.Value) []byte {
+	key = windows.AppendTuple(key, v)
+	if len(key) <= maxDedupKey {
+		return key
+	}
+
+	sum := sha256.Sum256(key)
+	return append(append(key[:0], 0xff), sum[:]...) // no tuple starts with this byte
+}
+
+// AppendValues appends the values of the keys for the record in env. It stops after the first NULL.
+func (d *Dedup) AppendValues(dst []windows.Value, env *Env) []windows.Value {
+	env.forget()
+	for _, x := range d.Keys {
+		dst = append(dst, x.eval(env))
+		if dst[len(dst)-1].IsNull() {
+			break
+		}
+	}
+	return dst
+}
+
+// DedupTimeKey returns the index of the $time of a device's message among the keys of DEDUPLICATE BY, or -1.
+func (q *Query) DedupTimeKey() int {
+	return slices.IndexFunc(q.Dedup.Keys, func(x *Expr) bool { return q.clockOf(&x.code) == measuredClock })
 }
 
 // String describes the clause for users. It returns "" for a nil Dedup.

@@ -116,11 +116,17 @@ func (t *timeConditions) bounded(subject syntax.Expr, op string, bound syntax.Ex
 	}
 
 	times, near := windows.AllTime(), windows.Instant(at).Widen(late, early)
-	if op != "<" && op != "<=" {
+	switch op {
+	case ">":
+		times.After = near.First()
+	case ">=":
 		times.After = near.After
-	}
-	if op != ">" && op != ">=" {
+	case "<":
+		times.Until = near.Until - 1
+	case "<=":
 		times.Until = near.Until
+	default:
+		times = near
 	}
 
 	if isClock {

@@ -27,6 +27,29 @@ func (q *Query) mixesDevices(equal []*Expr) bool {
 	return q.Input.rowsMixDevices(columns)
 }
 
+// GroupsByDevice reports whether each group of a query over the devices has the messages of only one device.
+// The query's input must be a chain of steps and operators that each have one input, and no window.
+func (q *Query) GroupsByDevice() bool {
+	return q.FromDevices && slices.ContainsFunc(q.Keys, func(k *Expr) bool { return q.carriesSender(&k.code) })
+}
+
+// carriesSender reports whether an expression is the sender, which may have passed through the query's input.
+func (q *Query) carriesSender(v *code) bool {
+	input, ok := q.inputOf(v)
+	if !ok || q.IsLeaf() {
+		return ok && input == senderInput
+	}
+
+	return q.Input.givesSender(input)
+}
+
+func (q *Query) givesSender(column int) bool {
+	if q.Inputs != nil {
+		return q.Inputs[0].Query.givesSender(column)
+	}
+	return !q.outputs[column].star && q.carriesSender(&q.outputs[column].expr.code)
+}
+
 // isSender reports whether an expression is the ID of the device that sent a message.
 func (q *Query) isSender(x *Expr) bool {
 	text := strings.ToLower(x.plan)

@@ -113,6 +113,10 @@ func (u *compilation) gather(q *syntax.Select, keys []syntax.Expr) (*syntax.Sele
 // operation compiles the node of an operator.
 func (c *compiler) operation(s *syntax.Select) {
 	q := c.q
+
+	defer func(was bool) { c.carrying = was }(c.carrying)
+	c.carrying = true
+
 	for side, parts := range s.Operation.Sides {
 		for part, in := range c.compileParts(parts, c.checking) {
 			c.meaning[in.meaning] = true

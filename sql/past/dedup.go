@@ -10,7 +10,7 @@ import (
 	"github.com/gemello/gemello/windows/stage"
 )
 
-// DEDUPLICATE BY sorts twice, so that its keys need no memory. A leaf wraps each entry in a copy entry,
+// Without a [seriesPlan], DEDUPLICATE BY sorts twice, so that its keys need no memory. A leaf wraps each entry in a copy entry,
 // whose key sorts after all other entries, and next to the other copies in the order of their arrival:
 //
 //	key    a time after ending, leaf, the values, worker.at, arrival, partition, offset, event
@@ -23,6 +23,10 @@ const copyPlaceBytes = 2*timeBytes + 4 + 8 + 4
 
 // takeCopy is take for a leaf with DEDUPLICATE BY.
 func (l *leaf) takeCopy() error {
+	if l.series != nil {
+		return l.takeSeriesCopy()
+	}
+
 	w, e, env := l.w, &l.w.envelope, l.env
 	w.key, l.copyKey = l.q.Dedup.Key(w.key, env), l.copyKey[:0]
 	switch before := w.at < l.from; {
@@ -48,10 +52,23 @@ func (l *leaf) reject(e remark.Event) {
 		l.w.reject(e)
 		return
 	}
-	value := appendField(appendField(l.copyValue, nil), l.w.envelope.Key)
-	value = appendField(value, []byte(e.Kind))
-	value = append(value, byte(e.Cause))
-	l.copyValue = append(value, e.Text...)
+	if l.series == nil {
+		l.copyValue = appendField(l.copyValue, nil)
+	}
+	l.copyValue = appendReject(l.copyValue, l.w.envelope.Key, &e)
+}
+
+// appendReject appends why the record of a sender is rejected.
+func appendReject(dst, sender []byte, e *remark.Event) []byte {
+	dst = appendField(appendField(dst, sender), []byte(e.Kind))
+	return append(append(dst, byte(e.Cause)), e.Text...)
+}
+
+// rejectCopy counts a first copy with what appendReject has written.
+func (g *graph) rejectCopy(value []byte, arrival windows.Tick) {
+	sender, rest := cutField(value)
+	kind, rest := cutField(rest)
+	g.reject(remark.Event{Kind: remark.Kind(kind), Cause: errkind.Kind(rest[0]), Text: string(rest[1:]), Arrival: arrival}, string(sender))
 }
 
 // dropDuplicates replaces the copy entries of the input by the entries of the first copies.
@@ -73,9 +90,7 @@ func (g *graph) dropDuplicates() error {
 			return err
 		}
 		if key, value = cutField(value); len(key) == 0 {
-			sender, rest := cutField(value)
-			kind, rest := cutField(rest)
-			g.reject(remark.Event{Kind: remark.Kind(kind), Cause: errkind.Kind(rest[0]), Text: string(rest[1:]), Arrival: arrival}, string(sender))
+			g.rejectCopy(value, arrival)
 			return nil
 		}
 		if g.run.q.lookback[leaf] > 0 && arrival >= g.run.start {

@@ -58,6 +58,8 @@ type scanReport struct {
 	logParts                     int
 	hasStretches, projects       bool
 	endsEarly                    bool
+	hasSeries                    bool
+	rowByRow                     map[*sql.Query]bool // the leaves that do not use their column plans
 	records                      int64
 	ways
 }
@@ -77,6 +79,10 @@ type explanation struct {
 func (e *explanation) note(r *run, parts []*part) {
 	s := &scanReport{files: map[string]bool{}, plainFiles: map[string]bool{}, readFiles: map[string]bool{}, records: r.records.Load()}
 	e.reports[r.q.Outputs[0]], s.hasStretches, s.projects = s, r.hasStretches(), r.projectsOnVectors()
+	s.hasSeries, s.rowByRow = r.hasSeries(), map[*sql.Query]bool{}
+	for _, leaf := range r.q.leaves {
+		s.rowByRow[leaf] = leaf.ColumnPlan() != nil && !r.usesVectors(leaf)
+	}
 	for _, p := range parts {
 		s.shown, s.parsed = s.shown+p.shown, s.parsed+p.parsed
 		s.endsEarly = r.cutsOff && p.lowest != nil && r.q.Outputs[0].Top < all

@@ -71,12 +71,18 @@ func (e *explanation) queries(s *sql.Stage, indent string) {
 	} else if !out.IsLeaf() {
 		e.say(indent, "Select row by row")
 	}
+	if report != nil && report.hasSeries {
+		e.say(indent, "Merge the readings of each series, using the order of the files")
+	}
 	for _, leaf := range leaves {
 		e.say(indent, "Scan %s", strings.TrimPrefix(leaf.Source, "$"))
 		if leaf.Source == syntax.TwinsSource {
 			return
 		}
-		work := leaf.DescribeScan(report != nil && report.projects)
+		work := leaf.DescribeScan(report != nil && (report.projects || report.hasSeries))
+		if report != nil && report.rowByRow[leaf] {
+			work = sql.ScanWork{Columns: work.Columns, RowByRow: []string{"all records, because of HOLD or DEDUPLICATE BY"}}
+		}
 		e.list(indent, "  Columns", work.Columns)
 		if report != nil && len(report.files) > len(report.plainFiles) {
 			e.list(indent, "  On vectors", work.OnVectors)

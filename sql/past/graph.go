@@ -27,6 +27,7 @@ type graph struct {
 	// that read totals, are in last instead, and are advanced only at the end.
 	stages, last []*node
 	watermark    windows.Tick
+	series       *seriesMerger
 	budget       *windows.Budget
 	unmeasured   int // bytes of input since the stages were measured
 
@@ -41,6 +42,7 @@ type graph struct {
 func newGraph(r *run) (*graph, error) {
 	g := &graph{leaves: make([]*node, len(r.q.leaves)), watermark: beginning, oldest: ending, budget: windows.NewBudget(r.shares.state)}
 	g.init(r, r.shares.buffer)
+	g.series = newSeriesMerger(g)
 	if r.hasStretches() { // there is no other state, so the runs of many files can be merged at once
 		g.output.maxBytes = int(r.shares.state / 2)
 	}
@@ -112,7 +114,7 @@ func (g *graph) adopt(p *part) error {
 // drain processes all input before a watermark, and emits the rows that no later row can precede.
 func (g *graph) drain(watermark windows.Tick) error {
 	limit := appendTime(nil, watermark)
-	if err := g.input.drain(limit, g.take); err != nil {
+	if err := g.takeBefore(limit); err != nil {
 		return err
 	}
 	if err := g.advance(watermark); err != nil || g.run.q.sorted {
@@ -123,7 +125,7 @@ func (g *graph) drain(watermark windows.Tick) error {
 
 // finish processes the remaining input, closes all windows, and emits the remaining rows.
 func (g *graph) finish() error {
-	if err := g.input.drain(nil, g.take); err != nil {
+	if err := g.takeBefore(nil); err != nil {
 		return err
 	}
 	if err := g.advance(ending); err != nil {
@@ -140,19 +142,34 @@ func (g *graph) finish() error {
 	return g.output.drain(nil, g.emit)
 }
 
+// takeBefore processes the entries before a key, or all entries if the key is nil.
+func (g *graph) takeBefore(limit []byte) error {
+	if err := g.input.drain(limit, g.take); err != nil {
+		return err
+	}
+	return g.series.flush()
+}
+
 // take processes an entry that a leaf has written.
 func (g *graph) take(key, value []byte) error {
 	if err := g.step(len(value)); err != nil {
 		return err
 	}
 	n, t := g.leaves[leafOf(key)], timeOf(key)
-	if err := g.advance(t); err != nil {
-		return err
-	}
 	if g.unmeasured += len(value); g.unmeasured > g.run.shares.buffer/8 {
 		if err := g.measure(); err != nil {
 			return err
 		}
+	}
+
+	if plan := g.run.series[leafOf(key)]; plan != nil {
+		return g.series.add(n, plan, key, value)
+	}
+	if err := g.series.flush(); err != nil {
+		return err
+	}
+	if err := g.advance(t); err != nil {
+		return err
 	}
 	if n.q.Window == nil {
 		mark, err := rowstore.DecodeRow(value, &g.row)

@@ -20,6 +20,8 @@ import (
 //	projection, not the last input   time, partition, offset, row, leaf              stage.Row
 //	window or total          input   first instant of the slice, leaf                group key, partial
 //
+// A leaf with a [seriesPlan] packs many rows into each entry instead.
+//
 // A window aggregates the part's records by slice and group, until the part ends or the memory is full.
 // The slice is part of the key, in an operator that has only one window. Why not an operator with the
 // query's window, as the first stage of a pipeline has: that operator expects its records in the order of
@@ -53,6 +55,7 @@ type leaf struct {
 	values  []windows.Value
 	row     stage.Row
 	stretch stretch
+	series  *seriesWriter // nil unless the leaf has a [seriesPlan]
 
 	copyKey, copyValue []byte // of the current event, if it may be a duplicate: see dedup.go
 }
@@ -61,6 +64,9 @@ func newLeaf(w *worker, q *sql.Query, maxBytes int) *leaf {
 	plans := w.run.q
 	l := &leaf{w: w, q: q, index: uint16(slices.Index(plans.leaves, q)), writes: slices.Contains(plans.Outputs, q), maxBytes: int64(maxBytes)}
 	l.unseen = q.PayloadFields()
+	if plan := w.run.series[l.index]; plan != nil {
+		l.series = &seriesWriter{seriesPlan: plan}
+	}
 	l.checkRecords = max(maxBytes/vectors.MaxValue/(1+len(q.Args)), 1)
 	if plan := q.ColumnPlan(); plan != nil && plan.Groups {
 		l.plan = plan
@@ -99,9 +105,7 @@ func (l *leaf) take() error {
 		}
 		env.Timestamp = min(max(t, windows.MinTick), windows.MaxTick)
 	}
-	if l.from < l.start && !l.isEarly() && len(l.copyKey) == 0 {
-		l.w.part.oldest = min(l.w.part.oldest, env.Timestamp)
-	}
+	l.noteOldest()
 	if !q.Applies() {
 		return l.takeRow()
 	}
@@ -110,6 +114,13 @@ func (l *leaf) take() error {
 		return nil
 	}
 	return err
+}
+
+// noteOldest updates part.oldest for the current event. The graph does that itself for a record that may be a duplicate.
+func (l *leaf) noteOldest() {
+	if l.from < l.start && len(l.copyKey) == 0 && !l.isEarly() {
+		l.w.part.oldest = min(l.w.part.oldest, l.env.Timestamp)
+	}
 }
 
 // failed reports whether an expression has failed, and then rejects the event.
@@ -144,6 +155,10 @@ func (l *leaf) takeRow() error {
 	if row.Values = q.AppendValues(row.Values[:0], env); l.failed() {
 		return nil
 	}
+	if l.series != nil {
+		return l.takeIntoSeries(row.Values)
+	}
+
 	row.Time, row.Origin, row.Offset = env.Timestamp, e.Partition, sql.EventOffset(e.Offset, e.Event)
 	row.ID = stage.MixID(stage.MixID(uint64(e.Offset), uint64(e.Partition)), uint64(w.rows))
 	w.key, w.text = l.appendPlace(w.key[:0]), rowstore.AppendRow(w.text[:0], row)

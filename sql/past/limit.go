@@ -55,7 +55,7 @@ func (r *run) lowestKey(p *part) []byte {
 	}
 	by := leaf.ColumnPlan().Order[0]
 	origin := by.Value.Term.Origin
-	if origin <= sql.FromSender || by.Value.Term.Path != nil {
+	if origin < sql.FromArrival || by.Value.Term.Path != nil {
 		return nil
 	}
 	first, last := p.times(r.isMeasured(origin))
@@ -72,7 +72,7 @@ func (r *run) isMeasured(time sql.Origin) bool {
 // times returns bounds of the part's arrival times, or of its times of measurement.
 func (p *part) times(measured bool) (first, last windows.Tick) {
 	switch known := p.info.Measured; {
-	case !measured:
+	case !measured, p.byWindow && p.info.Labels.Unlabeled == 0: // the bounds of such a part are those of its windows
 		return tickOf(p.info.MinTime), tickOf(p.info.MaxTime) + windows.Millisecond
 	case p.source == history.Devices && !known.IsZero():
 		return tickOf(known.FromMillis()), tickOf(known.ToMillis())

@@ -43,8 +43,11 @@ func (q *Query) readsBefore(source string) (longest windows.Tick) {
 // earlier stage has made has no arrival time. It is early if no record of the range can have caused it.
 func (n *node) sideOf(t windows.Tick) int {
 	g := n.g
-	if _, holds := n.stage.(keyed.Holder); holds && (g.early || t < g.oldest && t <= tickOf(g.run.o.From)) {
+	if n.held != nil && (g.early || g.precedesRange(t)) {
 		return keyed.Early
 	}
 	return 0
 }
+
+// precedesRange reports whether no record of the range can have caused a row with a time.
+func (g *graph) precedesRange(t windows.Tick) bool { return t < g.oldest && t <= tickOf(g.run.o.From) }

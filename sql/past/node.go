@@ -3,6 +3,7 @@ package past
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/execution"
@@ -17,11 +18,13 @@ import (
 // node evaluates the expressions of one plan around the plan's stage, as the node of a pipeline does. It
 // implements stage.Output.
 type node struct {
-	g     *graph
-	q     *sql.Query
-	stage stage.Stage // nil: the plan keeps no state
-	next  *node       // nil: the rows are those of the result
-	side  int         // of next, or else which root of the query the node is
+	g       *graph
+	q       *sql.Query
+	stage   stage.Stage  // nil: the plan keeps no state
+	held    keyed.Holder // the stage, if it has HOLD
+	inOrder bool         // that stage gets its rows from a [seriesPlan]
+	next    *node        // nil: the rows are those of the result
+	side    int          // of next, or else which root of the query the node is
 
 	env, results *sql.Env // of the current row, and of the current group
 	in, out      stage.Row
@@ -41,6 +44,8 @@ func (n *node) open() (err error) {
 		n.stage, err = execution.NewStage(q, n.env, storage, n)
 		if held, ok := n.stage.(keyed.Holder); ok {
 			held.Limit(tickOf(n.g.run.o.From), tickOf(n.g.run.o.To))
+			n.held = held
+			n.inOrder = slices.ContainsFunc(n.g.run.series, func(p *seriesPlan) bool { return p != nil && p.window == q })
 		}
 		return err
 	}
@@ -114,6 +119,9 @@ func (n *node) takeOne(row *stage.Row, id uint64) error {
 	in.Time, in.Origin, in.Offset, in.ID, in.KeyFloats = row.Time, row.Origin, row.Offset, id, env.KeyFloats
 	if q.Total {
 		in.Time = groupTime
+	}
+	if n.inOrder {
+		return n.held.Apply(n.sideOf(in.Time), in)
 	}
 	return n.stage.Add(n.sideOf(in.Time), in)
 }

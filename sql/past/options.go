@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"log/slog"
 	"runtime"
 
 	"github.com/gemello/gemello/device"
@@ -64,6 +65,9 @@ type Options struct {
 	Tags func(ctx context.Context, sender device.Ref) ([]byte, error)
 	// Functions runs the JavaScript functions of [CompileOptions].
 	Functions execution.FunctionEngine
+	// Logger gets the stack of a panic; nil discards it.
+	Logger *slog.Logger
+
 	// Pace is called after each batch and after about a millisecond of other work, by several goroutines
 	// at once. It may block to give the CPU to others, and an error ends the query. It may be nil.
 	Pace func(ctx context.Context) error
@@ -86,6 +90,7 @@ type Options struct {
 
 func (o *Options) setDefaults() {
 	o.MaxMemory, o.MaxDisk = cmp.Or(o.MaxMemory, DefaultMaxMemory), cmp.Or(o.MaxDisk, DefaultMaxDisk)
+	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
 }
 
 // Progress says how many records a query has read. Total is an upper estimate. When a query succeeds,

@@ -40,6 +40,7 @@ func newPageReader(w *worker, s *sourceReader) *pageReader {
 	for i := range paths {
 		r.fields = append(r.fields, i)
 	}
+	r.page.TwinOf = w.twinInPart
 	if s.clock != nil {
 		r.timeMember = []string{timeMember}
 	}
@@ -50,14 +51,37 @@ func newPageReader(w *worker, s *sourceReader) *pageReader {
 		r.envelope &^= history.Properties
 	}
 	for _, l := range s.leaves {
-		if l.q.ColumnPlan() != nil && l.from == windows.Unset {
-			l.vectors = vectors.NewLeaf(l.q, r.page, l.q.NewProbe(w.run.lookups, w.note), l)
-			if w.run.projectsOnVectors() {
-				l.vectors.Project(w.run.stretchKeys, l.takeProjected)
-			}
+		if !w.run.usesVectors(l.q) {
+			continue
+		}
+
+		l.vectors = vectors.NewLeaf(l.q, r.page, l.q.NewProbe(w.run.lookups, w.note), l)
+		if replay := w.run.o.replay; replay != nil {
+			l.vectors.Times = replay.events
+		}
+
+		switch {
+		case l.series != nil:
+			l.vectors.Project(0, l.takeProjectedIntoSeries)
+		case w.run.projectsOnVectors():
+			l.vectors.Project(w.run.stretchKeys, l.takeProjected)
 		}
 	}
 	return r
+}
+
+// usesVectors reports whether the first way is open to a leaf.
+func (r *run) usesVectors(leaf *sql.Query) bool {
+	plan := leaf.ColumnPlan()
+	switch replay := r.o.replay; {
+	case plan == nil, replay != nil && !replay.allowsVectors(leaf):
+		return false
+	case r.series[slices.Index(r.q.leaves, leaf)] != nil:
+		return plan.Outputs != nil
+	}
+
+	// Only the rows of a series can say that they are from before the range.
+	return leaf.Dedup == nil && r.q.readsBefore(leaf.Source) == 0
 }
 
 // pages returns the page reader of the current source.
@@ -82,6 +106,12 @@ func (r *pageReader) read(b *history.Batch) error {
 	labeled := r.w.part.info.Labels.Labeled > 0
 	r.page.Reset(b.Page)
 	r.page.Measured = r.w.run.o.Measured || r.goesByWindow()
+	r.page.Labeled = labeled
+	for _, l := range r.leaves {
+		if l.series != nil {
+			l.series.page.loaded = false
+		}
+	}
 	r.vectors = r.vectors[:0]
 	single, err := r.selectRows(&b.Selected)
 	if err != nil {
@@ -140,7 +170,7 @@ func (r *pageReader) selectRows(selected *history.RowSet) (single history.RowSet
 	rows.AndNot(&single)
 	var own history.RowSet // the single rows among rows
 	for _, l := range r.leaves {
-		if l.vectors == nil {
+		if l.vectors == nil || r.needsReplayOfRows() {
 			own = rows
 			continue
 		}
@@ -164,14 +194,28 @@ func (r *pageReader) selectRows(selected *history.RowSet) (single history.RowSet
 	return single, nil
 }
 
+// needsReplayOfRows reports whether a replay must look at each row of the current page, because it fills its index or
+// because its early policy may apply.
+func (r *pageReader) needsReplayOfRows() bool {
+	replay := r.w.run.o.replay
+	return replay != nil && (r.w.part.eventTimes != nil || windows.Tick(r.page.Bounds(history.LagColumn).MaxInt) > replay.early())
+}
+
 // addRevealing adds to single those of some rows that [seenFields] must look at for a leaf.
 func (r *pageReader) addRevealing(l *leaf, rows, single *history.RowSet) error {
+	// A worker may skip any row, and a leaf skips those that only its DEDUPLICATE BY or another leaf needs.
+	plans := r.w.run.q
+	maySkip := r.w.oldestFirst || plans.readsBefore(l.q.Source) > plans.lookback[l.q]
+
 	addFirst := func(set *history.RowSet) {
-		if r.w.oldestFirst { // the worker may skip any row
+		if maySkip {
 			single.Or(set)
 		} else if first := set.Next(0); first < history.MaxPageRows {
 			single.Add(first)
 		}
+	}
+	if r.w.run.o.replay != nil { // it does not warn of fields
+		return nil
 	}
 	if len(l.unseen) > 0 && !l.began {
 		addFirst(rows)

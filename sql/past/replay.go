@@ -174,6 +174,14 @@ func (r *replay) filter(q *Query, source string) history.Filter {
 	return f
 }
 
+// allowsVectors reports whether the columns of a file tell all that a replay needs to know about the records of a leaf.
+// They do not for the rows of another pipeline, whose labels matter, or for earlier versions of twins.
+func (r *replay) allowsVectors(leaf *sql.Query) bool {
+	hasStoredTime := leaf.Timestamp == nil || leaf.TimedByMeasurement()
+	readsOnlyDatedTags := r.twinAt == nil && r.FrozenAt == nil && r.Twins != nil
+	return leaf.FromDevices && hasStoredTime && (!leaf.ReadsTwin() || readsOnlyDatedTags)
+}
+
 // early returns how far an event time may be ahead of the time of its record.
 func (r *replay) early() windows.Tick {
 	if r.definition.Arrival == "read" { // the policy has used a later time, which is not stored

@@ -56,8 +56,9 @@ type run struct {
 	skip   int64           // rows that OFFSET has yet to drop
 	values []windows.Value // of the row that is being emitted
 
-	cutsOff, streams bool // see limit.go
-	stretchKeys      int  // the result of keysBeforeTime
+	cutsOff, streams bool          // see limit.go
+	series           []*seriesPlan // by leaf; an element may be nil
+	stretchKeys      int           // the result of keysBeforeTime
 
 	topicClock *sql.Query // nil without Options.Measured; see compileTopicClock
 	refresh    *refresh   // nil without a [Memo]
@@ -112,6 +113,21 @@ func (p *part) recorded(row *history.Row) int64 {
 		return im.Time
 	}
 	return cmp.Or(p.info.Imported, row.Time)
+}
+
+// recordedBetween returns bounds for the results of recorded.
+func (p *part) recordedBetween() (first, last int64) {
+	if p.info.Imported == 0 {
+		return p.info.MinTime, p.info.MaxTime
+	}
+
+	first, last = p.info.Imported, p.info.Imported
+	for i := range p.imports {
+		if im := &p.imports[i]; im.Period.Span().Overlaps(p.info.Arrived()) {
+			first, last = min(first, im.Time), max(last, im.Time)
+		}
+	}
+	return first, last
 }
 
 // Run runs the query, and returns when all of its goroutines have ended and its scratch file is removed. If
@@ -214,6 +230,7 @@ func (q *Query) runStage(ctx context.Context, options Options, input stageInput,
 		parts = o.replay.selectParts(q, parts)
 	}
 	r.orderParts(parts)
+	r.planSeries()
 	if e := o.explanation; e != nil {
 		defer e.note(r, parts)
 		if !e.analyzes {

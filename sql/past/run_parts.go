@@ -99,7 +99,7 @@ func (r *run) process(g *graph, parts []*part, queue chan<- *part) error {
 	for _, w := range r.seen.warnings(r.q.leaves) {
 		r.warn(w)
 	}
-	if r.q.dedups {
+	if r.sortsCopies() {
 		if err := g.dropDuplicates(); err != nil {
 			return err
 		}
@@ -117,7 +117,7 @@ func (r *run) watermarkBefore(next *part) windows.Tick {
 	case r.q.timed || r.q.dedups || r.o.Measured:
 		return beginning
 	}
-	return tickOf(min(next.info.MinTime, r.o.To))
+	return r.beforeCells(tickOf(min(next.info.MinTime, r.o.To)))
 }
 
 // progressEvery is how often progress is reported within a part. Waking a thread after each batch would

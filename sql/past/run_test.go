@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"maps"
 	"os"
 	"reflect"
@@ -228,9 +229,17 @@ func TestARunEndsWhenItsCallerSaysSo(t *testing.T) {
 }
 
 func TestAPanicInAWorkerFailsOnlyTheQuery(t *testing.T) {
-	got := runQuery(t, "SELECT $twin.tags FROM devices", Options{Reader: readerOf(readings(), 1), Twin: func(context.Context, device.Ref) ([]byte, error) { panic("a bug") }})
-	if got.err == nil || got.err.Error() != "internal error in the query: a bug" {
+	var logged strings.Builder
+	got := runQuery(t, "SELECT $twin.tags FROM devices", Options{
+		Reader: readerOf(readings(), 1), Twin: func(context.Context, device.Ref) ([]byte, error) { panic("a bug") },
+		Workers: 1, Logger: slog.New(slog.NewTextHandler(&logged, nil)),
+	})
+
+	if got.err == nil || !strings.HasPrefix(got.err.Error(), "internal error in the query: a bug;") {
 		t.Errorf("%+v", got)
+	}
+	if !strings.Contains(logged.String(), "twinReader") {
+		t.Errorf("the log lacks the stack: %s", &logged)
 	}
 }
 

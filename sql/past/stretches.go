@@ -113,6 +113,10 @@ func (l *leaf) extendStretch() error {
 
 // endStretch gives the stretch to the sorter, unless it is empty.
 func (l *leaf) endStretch() error {
+	if l.series != nil {
+		return l.endSeriesStretch()
+	}
+
 	s := &l.stretch
 	rows, starts := s.rows, s.starts
 	if len(rows) == 0 {

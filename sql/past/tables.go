@@ -28,6 +28,9 @@ func (r *run) open(source string, f history.Filter) (s *history.Snapshot, byWind
 	o := table.Options{MaxMemory: r.o.MaxMemory / 4, Pace: r.o.Pace} // the share of the workers, which start later
 	o.Values = func(column string) ([]string, bool) { return sql.WantedValues(r.q.Outputs, source, column) }
 	o.Windows = r.windowsOf(source, f)
+	if r.o.replay == nil {
+		o.Bounds = r.q.boundsOf(source, r.o).Members
+	}
 
 	t, err := table.Open(r.ctx, r.o.Reader, source, f, o)
 	if err != nil {

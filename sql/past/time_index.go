@@ -42,7 +42,12 @@ func (x *TimeIndex) serves(r *replay) bool {
 func (r *replay) selectParts(q *Query, parts []*part) []*part {
 	x := r.Index
 	indexed := func(p *part) bool { return p.source == history.Devices && p.info.Imported == 0 && p.measured.IsZero() }
-	if x == nil || r.Devices != nil || slices.ContainsFunc(q.leaves, (*sql.Query).TimeReadsTwin) || q.payload.Format == pipeline.Sparkplug {
+
+	// Without TIMESTAMP BY, the filter has selected the files already.
+	hasOwnTime := slices.ContainsFunc(q.leaves, func(l *sql.Query) bool { return l.Timestamp != nil })
+	isIndexable := !slices.ContainsFunc(q.leaves, (*sql.Query).TimeReadsTwin) && q.payload.Format != pipeline.Sparkplug
+	isUseful := r.Devices == nil && hasOwnTime
+	if x == nil || !isUseful || !isIndexable {
 		return parts
 	}
 	if x.serves(r) {

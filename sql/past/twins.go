@@ -191,3 +191,25 @@ func (s *senderTwin) size() int64 {
 	}
 	return size
 }
+
+// twinInPart implements vectors.Page.TwinOf.
+func (w *worker) twinInPart(id string, path []string) (_ windows.Value, isUniform bool, _ error) {
+	twins := w.source.twins
+	if twins == nil {
+		return windows.Value{}, true, nil
+	}
+
+	first, last := w.firstRecorded, w.lastRecorded
+	sender, err := twins.find(w.run.ctx, senderKey{Ref: device.Ref{Device: id}}, last)
+	if err != nil {
+		return windows.Value{}, false, err
+	}
+
+	// Otherwise, some rows may be those of an earlier device with this ID.
+	isUniform = sender.has(first)
+	at := slices.IndexFunc(twins.paths, func(other []string) bool { return slices.Equal(other, path) })
+	if at < 0 {
+		return windows.Value{}, false, nil
+	}
+	return sender.columns[at], isUniform, nil
+}

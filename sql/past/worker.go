@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"runtime/debug"
 	"slices"
 	"unsafe"
 
@@ -26,6 +27,8 @@ type worker struct {
 	// oldestFirst says that the rows are those of the leaves in the order of arrival. A record can then be
 	// skipped unread if the part already has enough older rows.
 	oldestFirst bool
+
+	firstRecorded, lastRecorded int64 // of the current part, if the query reads twins
 
 	// The current record.
 	part     *part
@@ -97,7 +100,8 @@ func (w *worker) renew(s *sourceReader) {
 func (w *worker) work(queue <-chan *part) {
 	defer func() { // any viewer can run a query, and a bug that it finds must not end the node
 		if cause := recover(); cause != nil {
-			w.run.stop(fmt.Errorf("internal error in the query: %v", cause))
+			w.run.o.Logger.Error("a query has panicked", "panic", cause, "stack", string(debug.Stack()))
+			w.run.stop(fmt.Errorf("internal error in the query: %v; the node's log has the details for a bug report", cause))
 		}
 	}()
 	for p := range queue {
@@ -120,10 +124,14 @@ func (w *worker) scan(p *part) (err error) {
 		r.read.Add(p.info.Rows)
 		return nil
 	}
+	if w.source.twins != nil {
+		w.firstRecorded, w.lastRecorded = p.recordedBetween()
+	}
 	w.envelope, w.output.cutoff = sql.Envelope{}, p.cutoff
 	p.scanned, p.cutoff = true, nil
 	// Compression would be much of the time of a percentile or a window function, so it waits until room is short.
-	w.codec.raw = (r.hasStretches() || r.q.leaves[0].Total) && r.refresh == nil && r.blocks.isRoomy()
+	isBulky := r.hasStretches() || r.hasSeries() || r.q.leaves[0].Total
+	w.codec.raw = isBulky && r.refresh == nil && r.blocks.isRoomy()
 	w.metadata.bind(&w.envelope, w.source.devices)
 	unread, unnamed := p.info.Rows, w.decoder.Unnamed()
 	err = p.Scan(r.ctx, func(b *history.Batch) error {

@@ -254,6 +254,9 @@ func TestDashboardsTakeTheVectorLoops(t *testing.T) {
 				if name == "series" && source == "devices" { // its conditions on the time narrow the range
 					want = 577
 				}
+				if name == "hourly" && !measured { // the first record belongs to the hour before the range
+					want = 599
+				}
 				// The first row shows that the fields exist.
 				if rows, single := f.rows.Load(), f.single.Load(); len(lines) < 3 || rows != want || single > 1 {
 					t.Errorf("%s from %s, measured %v: %d of %d rows were evaluated singly: %v", name, source, measured, single, rows, lines)

@@ -11,6 +11,9 @@ import (
 
 // model writes random queries, and computes their rows by brute force.
 type model struct {
+	stored      []event // also those outside the range
+	first, last int64   // the edges of the range
+
 	*rand.Rand
 	devices         int
 	events, replies []event // within the range
@@ -241,8 +244,21 @@ func hoppingRows(events []timed, field string, size, hop int64, compute func([]t
 	return rows
 }
 
+// fromForWindows is from for windows that end at the multiples of a hop. An event on an edge of the range goes with
+// its window.
+func (m *model) fromForWindows(hop int64) (string, []timed) {
+	defer func(events []event) { m.events = events }(m.events)
+
+	m.events = slices.DeleteFunc(slices.Clone(m.stored), func(e event) bool {
+		if e.arrival%hop == 0 {
+			return e.arrival <= m.first || e.arrival > m.last
+		}
+		return e.arrival < m.first || e.arrival >= m.last
+	})
+	return m.from()
+}
+
 func (m *model) hopping() query {
-	from, events := m.from()
 	list, compute := m.aggregates()
 	field, size := m.groupField(), pick[int64](m, 1, 5, 12, 60)
 	hop, window := size, fmt.Sprintf("TumblingWindow(second, %d)", size)
@@ -250,12 +266,13 @@ func (m *model) hopping() query {
 		hop = min(size, pick[int64](m, 2, 5, 10))
 		window = fmt.Sprintf("HoppingWindow(second, %d, %d)", size, hop)
 	}
+	from, events := m.fromForWindows(hop * 1000)
 	rows := hoppingRows(events, field, size*1000, hop*1000, compute)
 	return m.finish(field+" AS k, System.Timestamp() AS ts, "+list, from+" GROUP BY "+field+", "+window, rows, 4)
 }
 
 func (m *model) totalOverWindows() query {
-	from, events := m.from()
+	from, events := m.fromForWindows(10_000)
 	field := m.groupField()
 	var counts []float64
 	for _, row := range hoppingRows(events, field, 10_000, 10_000, func(members []timed) []any { return []any{float64(len(members))} }) {

@@ -35,6 +35,7 @@ func TestRandomQueriesGiveTheRowsOfTheModel(t *testing.T) {
 		all := sources{"devices": newSource(t, m.Rand, records, m.devices, true), "replies": newSource(t, m.Rand, records/2, 3, true)}
 		o := past.Options{Reader: all, From: start + 500*(m.Int64N(12)-4), To: start + 500*(10+m.Int64N(int64(records))), ScratchDir: scratch}
 		outside := func(e event) bool { return e.arrival < o.From || e.arrival >= o.To }
+		m.stored, m.first, m.last = slices.Clone(all["devices"].events), o.From, o.To
 		m.events, m.replies = slices.DeleteFunc(all["devices"].events, outside), slices.DeleteFunc(all["replies"].events, outside)
 		for _, kind := range kinds {
 			q := kind.make(m)

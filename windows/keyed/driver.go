@@ -60,13 +60,18 @@ func newDriver[V any](o Options, agg *windows.Aggregator, codec rowstore.Codec[V
 // Add implements stage.Stage.
 func (d *driver[V]) Add(side int, row *stage.Row) error {
 	// Now rather than when the row is applied, so that the dead letter names the row's own record.
-	if refused := d.agg.Refuses(row.Values); refused != 0 && side != Early {
-		d.opt.Output.Fail(row, errkind.Other, d.opt.Refused(refused))
-	}
+	d.reportRefused(side, row)
+
 	needed := *row
 	needed.RecordKey = nil
 	d.waiting.Add(side, &needed)
 	return d.waiting.Err()
+}
+
+func (d *driver[V]) reportRefused(side int, row *stage.Row) {
+	if refused := d.agg.Refuses(row.Values); refused != 0 && side != Early {
+		d.opt.Output.Fail(row, errkind.Other, d.opt.Refused(refused))
+	}
 }
 
 // Advance implements stage.Stage.

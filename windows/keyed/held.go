@@ -89,6 +89,7 @@ const longestGap = 100 * windows.Day
 type Holder interface {
 	stage.Stage
 	Limit(from, to windows.Tick)
+	Apply(side int, row *stage.Row) error
 }
 
 // NewHeld returns a stage without state.
@@ -150,6 +151,19 @@ func (h *Held) plan(text func(int) string) []windows.Aggregate {
 // Limit gives the stage the range of a finite query. The values of [Early] rows count from the
 // start of the range, and no value is held past its end.
 func (h *Held) Limit(from, to windows.Tick) { h.from, h.to = from, to }
+
+// Apply is Add for a caller that orders the rows itself, which saves the reorder buffer. The rows of each key must be
+// in order, and the watermark must be in the row's slice. Keys do not affect each other within a slice, so their rows
+// can come one key after the other.
+func (h *Held) Apply(side int, row *stage.Row) error {
+	h.reportRefused(side, row)
+
+	h.side = side
+	if err := h.add(row); err != nil {
+		return err
+	}
+	return h.keys.Err()
+}
 
 // beginSlice makes the slice that holds t the current slice of a group.
 func (h *Held) beginSlice(e *rowstore.Entry[heldGroup], t windows.Tick) {

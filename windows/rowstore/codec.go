@@ -150,6 +150,18 @@ func DecodeValue(b []byte) (v windows.Value, rest []byte, err error) {
 	return v, rest, err
 }
 
+// DecodeAll appends the values that calls of [AppendValue] have written to b. Texts alias b.
+func DecodeAll(dst []windows.Value, b []byte) ([]windows.Value, error) {
+	d := decoder{b: b}
+	for d.at < len(d.b) {
+		dst = append(dst, windows.Value{})
+		d.value(&dst[len(dst)-1], 0)
+	}
+
+	_, err := d.rest()
+	return dst, err
+}
+
 func appendText(dst []byte, s string) []byte {
 	return append(appendUvarint(dst, uint64(len(s))), s...)
 }

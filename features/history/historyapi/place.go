@@ -85,6 +85,7 @@ func (p *place) Options(twins bool) past.Options {
 	o := past.Options{
 		Reader:  permittedReader{p.service, p.user, p.group},
 		Workers: g.Workers, MaxMemory: g.Memory, ScratchDir: g.Dir, MaxDisk: g.SortDisk, Pace: g.Pace,
+		Logger: p.service.Logger,
 	}
 	if twins && p.user.MayInGroup(users.ReadHub) {
 		twinMemory := o.MaxMemory / 4

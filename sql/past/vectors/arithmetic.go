@@ -27,10 +27,12 @@ func (n *node) convert(rest *rowSet) *vector {
 // arithmetic evaluates sql.LoopArithmetic.
 func (n *node) arithmetic(rows, rest *rowSet) (v *vector) {
 	a, b := n.input(0, rows), n.input(1, rows)
+	areTimes := a.kind == windows.Datetime && b.kind == windows.Datetime
+
 	switch {
 	case a.kind == windows.Null || b.kind == windows.Null:
 		return &n.nothing
-	case a.kind == windows.Datetime && b.kind == windows.Datetime && n.Op == "-":
+	case areTimes && n.Op == "-" && n.SubtractsTimes:
 		v = n.begin(windows.Float)
 		for i := range v.floats {
 			v.floats[i] = civil.Seconds(windows.Tick(a.ints[i] - b.ints[i]))

@@ -8,6 +8,10 @@ import (
 
 // column evaluates sql.LoopColumn. The vector shares the memory of the page.
 func (n *node) column(rows *rowSet) *vector {
+	if n.term.origin == sql.FromTwin {
+		return n.twin(rows)
+	}
+
 	n.leaveUnknown(rows)
 	stored, err := n.page.vector(n.term)
 	if n.fails(err) {
@@ -39,7 +43,7 @@ func (n *node) leaveUnknown(rows *rowSet) {
 // stored returns the column whose values the node passes on in the current page, with its statistics. It returns
 // nil if the node computes anything. A bigint may become the equal float.
 func (n *node) stored() (*node, history.Bounds) {
-	if n.Loop == sql.LoopColumn && n.term.origin != sql.FromSender {
+	if n.Loop == sql.LoopColumn && n.term.origin != sql.FromSender && n.term.origin != sql.FromTwin {
 		return n, n.page.bounds(n.term)
 	}
 	if n.Loop != sql.LoopConvert || n.Confirms {
@@ -81,7 +85,7 @@ func (n *node) presentIn(rows *rowSet) rowSet {
 
 // check finds the single rows of an expression whose values are not needed.
 func (n *node) check(rows *rowSet) {
-	if n.Loop == sql.LoopColumn || n.isConstant() {
+	if isStored := n.Loop == sql.LoopColumn && n.term.origin != sql.FromTwin; isStored || n.isConstant() {
 		return
 	}
 	if column, _ := n.stored(); column != nil {

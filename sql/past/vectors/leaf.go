@@ -38,6 +38,9 @@ type Leaf struct {
 	best        *best
 	slicer      slicer // its window is nil for a total
 
+	// Times, unless it is zero, has the only event times that count.
+	Times windows.Span
+
 	// The current page.
 	passing   rowSet
 	classes   classes // of the passing rows, by slice and keys
@@ -70,6 +73,9 @@ func (l *Leaf) Select(rows, single *history.RowSet) error {
 	l.passing = l.time.presentIn(rows)
 	timeless := without(rows, &l.passing)
 	l.single.Or(&timeless)
+	if !l.Times.IsZero() {
+		l.keepTimes()
+	}
 	if l.where != nil {
 		l.filter(l.where)
 	}
@@ -94,6 +100,24 @@ func (l *Leaf) Select(rows, single *history.RowSet) error {
 	return l.err
 }
 
+// keepTimes keeps the passing rows whose event times count.
+func (l *Leaf) keepTimes() {
+	wanted := interval{lowInt: int64(l.Times.First()), highInt: int64(l.Times.Last())}
+	if column, b := l.time.stored(); column != nil {
+		all, none := cover([]interval{wanted}, &b)
+		if none {
+			l.passing = rowSet{}
+		}
+		if all || none {
+			return
+		}
+	}
+
+	var within rowSet
+	history.AddBetween(&within, l.time.eval(&l.passing).ints, wanted.lowInt, wanted.highInt)
+	l.passing.And(&within)
+}
+
 // filter keeps the passing rows for which a condition is true. In PostgreSQL's dialect, NULL also ends an AND.
 func (l *Leaf) filter(condition *node) {
 	if l.strict && condition.Loop == sql.LoopAnd {
@@ -108,27 +132,18 @@ func (l *Leaf) selectGroups() {
 	for i := range l.args {
 		l.args[i].load(&l.passing, &l.numbers[i])
 	}
-	l.classify()
+	l.classifyGroups()
 	for i := range l.args {
 		if b := l.args[i].best; b != nil {
 			candidates := b.candidates(&l.classes, &l.passing)
 			l.single.Or(&candidates)
 		}
 	}
-	l.pending, l.groups = l.classes.runs, resized(l.groups, len(l.classes.firsts))
-	l.ForgetGroups()
 }
 
 // classify divides the passing rows by slice and keys, and takes the single rows out of them.
 func (l *Leaf) classify() {
-	for i, k := range l.keys {
-		l.keyValues[i] = k.eval(&l.passing)
-	}
-	l.passing.AndNot(&l.single)
-	l.classes.reset(&l.passing)
-	if l.slicer.window != nil {
-		l.slicer.split(&l.classes, l.time, &l.passing)
-	}
+	l.beginClasses()
 	l.classes.splitAll(l.keys, l.keyValues, &l.passing)
 }
 
@@ -138,7 +153,7 @@ func (l *Leaf) Begin(single *history.RowSet) error {
 		return nil
 	}
 	l.passing.AndNot(single)
-	isOneGroup := len(l.groups) == 1 && l.passing == l.page.All && l.page.Rows() > 1
+	isOneGroup := l.isOneClass && l.passing == l.page.All && l.page.Rows() > 1
 	for i := range l.args {
 		a, n := &l.args[i], &l.numbers[i]
 		if a.postponed && isOneGroup && l.page.IsWhole() {

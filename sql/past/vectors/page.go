@@ -16,11 +16,18 @@ type Page struct {
 	// Measured says that the time of a row is its time of measurement, and not its arrival.
 	Measured bool
 
-	paths             [][]string
-	arrival, measured derivedVector // of ticks
-	times             []int64       // of measurement; nil until MeasuredAt needs them
-	nothing           history.Vector
-	classTable        classTable
+	// Labeled says that the rows are those of windows.
+	Labeled bool
+
+	// TwinOf returns a twin column of a device, as [sql.Envelope.Twin] has it, or false if the value can differ
+	// between the device's rows in the current part. The text is valid only during the call.
+	TwinOf func(device string, path []string) (windows.Value, bool, error)
+
+	paths                    [][]string
+	arrival, measured, start derivedVector // of ticks
+	times                    []int64       // of measurement; nil until MeasuredAt needs them
+	nothing                  history.Vector
+	classTable               classTable
 }
 
 // derivedVector is computed from the vectors of the current page, when it is first needed.
@@ -35,7 +42,7 @@ func NewPage(fields [][]string) *Page { return &Page{paths: fields} }
 // Reset moves to another page.
 func (p *Page) Reset(page history.Page) {
 	p.Page, p.All, p.arrival.loaded, p.measured.loaded = page, history.FirstRows(page.Rows()), false, false
-	p.times = nil
+	p.start.loaded, p.times = false, nil
 }
 
 // Column returns the column of a path, which must be among the filter's fields.
@@ -58,16 +65,18 @@ func (p *Page) termOf(t sql.Term) term {
 
 // isMeasured reports whether a term is the time of measurement in the current page.
 func (p *Page) isMeasured(t term) bool {
-	return t.origin == sql.FromMeasured || (t.origin == sql.FromClock && p.Measured)
+	return t.origin == sql.FromMeasured || t.isPeriod() || (t.origin == sql.FromClock && p.Measured)
 }
 
-// hasEvenLag reports whether the bounds of the time of measurement are as tight as those of the arrival time.
+// hasEvenLag reports whether the bounds of all times are as tight as those of the arrival time.
 func (p *Page) hasEvenLag() bool {
-	b := p.Bounds(history.LagColumn)
-	return b.MinInt == b.MaxInt
+	lag, span := p.Bounds(history.LagColumn), p.Bounds(history.SpanColumn)
+	return lag.MinInt == lag.MaxInt && span.MinInt == span.MaxInt
 }
 
-func (t term) isTime() bool { return t.origin > sql.FromSender }
+func (t term) isTime() bool { return t.origin >= sql.FromArrival }
+
+func (t term) isPeriod() bool { return t.origin >= sql.FromStart }
 
 // kindOf returns the kind of the term's vector, for a column of a type.
 func (t term) kindOf(column history.FieldType) windows.Kind {
@@ -106,6 +115,10 @@ func (p *Page) bounds(t term) history.Bounds {
 			lag := p.Bounds(history.LagColumn)
 			b.MinInt, b.MaxInt = b.MinInt+lag.MinInt, b.MaxInt+lag.MaxInt
 		}
+		if t.origin == sql.FromStart {
+			span := p.Bounds(history.SpanColumn)
+			b.MinInt, b.MaxInt = b.MinInt-span.MaxInt, b.MaxInt-span.MinInt
+		}
 		return b
 	case t.column < 0:
 		return history.Bounds{Empty: true}
@@ -125,6 +138,8 @@ func (p *Page) vector(t term) (*history.Vector, error) {
 	switch {
 	case t.origin == sql.FromSender:
 		return p.Vector(history.KeyColumn)
+	case t.origin == sql.FromStart:
+		return p.startTimes()
 	case p.isMeasured(t):
 		return p.measuredTimes()
 	case t.isTime():
@@ -167,6 +182,35 @@ func (p *Page) measuredTimes() (*history.Vector, error) {
 	return &p.measured.Vector, nil
 }
 
+func (p *Page) startTimes() (*history.Vector, error) {
+	if p.start.loaded {
+		return &p.start.Vector, nil
+	}
+
+	ends, err := p.measuredTimes()
+	b := p.Bounds(history.SpanColumn)
+	if err != nil || b.Empty { // without that column, all rows are unknown
+		return ends, err
+	}
+
+	starts := p.start.resetTimes(p)
+	if b.MinInt == b.MaxInt {
+		for i, end := range ends.Ints[:len(starts)] {
+			starts[i] = end - b.MinInt
+		}
+		return &p.start.Vector, nil
+	}
+
+	spans, err := p.Vector(history.SpanColumn)
+	if err != nil {
+		return nil, err
+	}
+	for i := range starts {
+		starts[i] = ends.Ints[i] - spans.Ints[i]
+	}
+	return &p.start.Vector, nil
+}
+
 // resetTimes marks the vector as loaded, and returns the room for its times.
 func (v *derivedVector) resetTimes(p *Page) []int64 {
 	v.loaded, v.Type, v.Present, v.Ints = true, history.Integer, p.All, resized(v.Ints, p.Rows())
@@ -189,6 +233,10 @@ func (p *Page) Present(column int) (*history.RowSet, error) {
 
 // addUnknown adds the rows for which the vector of a term is not the term's value.
 func (p *Page) addUnknown(rows *history.RowSet, t term) error {
+	if t.isPeriod() && (!p.Labeled || p.Bounds(history.SpanColumn).Empty) {
+		*rows = p.All
+		return nil
+	}
 	if t.column < 0 {
 		return nil
 	}

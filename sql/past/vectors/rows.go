@@ -1,12 +1,16 @@
 package vectors
 
-import "github.com/gemello/gemello/windows"
+import (
+	"github.com/gemello/gemello/windows"
+	"slices"
+)
 
 // Row is a row of a query that sorts by some keys and then by time.
 type Row struct {
 	Index int // in the page
 	Time  windows.Tick
-	// Keys are the sort keys before the time. They are nil if they are those of the previous Row.
+	// Keys are the sort keys before the time. They are nil if they are those of the previous Row. Values has the
+	// plan's Outputs, and then its Duplicates.
 	Keys, Values []windows.Value
 }
 
@@ -27,7 +31,7 @@ func (l *Leaf) Project(keys int, take func(*Row) error) {
 	for _, k := range l.order[:keys] {
 		l.keys = append(l.keys, k.node)
 	}
-	l.take, l.outputs = take, l.newNodes(l.plan.Outputs)
+	l.take, l.outputs = take, l.newNodes(slices.Concat(l.plan.Outputs, l.plan.Duplicates))
 	l.keyValues, l.sortKeys = make([]*vector, len(l.keys)), make([]windows.Value, len(l.keys))
 	l.columns, l.row.Values = make([]*vector, len(l.outputs)), make([]windows.Value, len(l.outputs))
 }

@@ -21,7 +21,7 @@ func TestOnlyAQueryOverAPastTopicReadsTheStateOfRows(t *testing.T) {
 		queries, err := Compile(c.text, c.options)
 		if err != nil {
 			t.Errorf("%s: %v", c.text, err)
-		} else if got := Leaves(queries)[0].ReadsState(); got != c.want {
+		} else if got := Leaves(queries)[0].ReadsLabel(); got != c.want {
 			t.Errorf("%s reads the state: %t", c.text, got)
 		}
 	}
