@@ -8,6 +8,7 @@ import (
 	"io"
 	"log/slog"
 	"net/url"
+	"slices"
 	"strconv"
 	"time"
 
@@ -18,6 +19,7 @@ import (
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/sinks/encode"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows/doubts"
 )
@@ -44,7 +46,7 @@ type Request struct {
 	From, To time.Time
 	Where    string // a condition on the records; "" selects all
 	Device   string // with Devices: the only device to export; "" selects all
-	// Newest leaves out the rows that are replaced or withdrawn. The rows of windows then go by their window's time.
+	// Newest leaves out the rows that are replaced or withdrawn. It selects the rows of windows that end in (From, To].
 	Newest bool
 	Doubts doubts.Table        // of the topic
 	Warn   func(warning.Coded) // may be nil
@@ -127,8 +129,8 @@ func parseRequest(topic string, q url.Values) (r Request, err error) {
 	if r.Device != "" && topic != Devices {
 		return r, fmt.Errorf("only an export of %q can select a device; for a topic, use a condition such as deviceId = 'd1'", Devices)
 	}
-	if readsState(r.Where) {
-		return r, fmt.Errorf("an export cannot select rows by %s; use 'gemello sql' with that condition", syntax.StateColumn)
+	if column := labelColumnIn(r.Where); column != "" {
+		return r, fmt.Errorf("an export cannot select rows by %s; use 'gemello sql' with that condition", column)
 	}
 	if err := topicname.Check(topic); err != nil {
 		return r, fmt.Errorf("invalid topic name %.40q: %w; a topic name must have %s", topic, err, topicname.Allowed)
@@ -152,16 +154,18 @@ func parseRequest(topic string, q url.Values) (r Request, err error) {
 	return r, nil
 }
 
-// readsState reports whether a condition needs the doubtful windows. The exporter reports a malformed condition.
-func readsState(condition string) bool {
+// labelColumnIn returns a column of a condition that only queries over the past have, or "". The exporter reports a
+// malformed condition.
+func labelColumnIn(condition string) string {
 	tokens, _ := syntax.Tokenize(condition, &syntax.Options{})
 	for i, t := range tokens {
 		isMember := i > 0 && tokens[i-1].Text == "."
-		if t.Kind == syntax.TokenName && t.Text == syntax.StateColumn && !isMember {
-			return true
+		ofLabel := slices.ContainsFunc(sql.LabelColumns(), func(c sql.Column) bool { return c.Name == t.Text })
+		if t.Kind == syntax.TokenName && ofLabel && !isMember {
+			return t.Text
 		}
 	}
-	return false
+	return ""
 }
 
 func parseTime(q url.Values, name string) (time.Time, error) {

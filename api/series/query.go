@@ -33,8 +33,8 @@ const ahead = 5 * time.Minute
 
 // Query selects the rows and says how to reduce them.
 type Query struct {
-	// From and To limit the time of the rows. From is included and To is not. A zero time sets no
-	// limit.
+	// From and To limit the time of the rows. From is included and To is not, but the opposite holds for the end
+	// of a window. A zero time sets no limit.
 	From, To time.Time
 	Time     string   // column with the row's time; empty: its window's end, or else the record's timestamp
 	Value    string   // column with the numbers; empty: each row has the value 1

@@ -10,6 +10,7 @@ import (
 
 	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/sinks/rows"
+	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/doubts"
 	"github.com/gemello/gemello/windows/rowid/newest"
 )
@@ -31,6 +32,8 @@ type Record struct {
 type Result struct {
 	// Complete is false if the reading stopped before the end of the topic.
 	Complete bool `json:"complete"`
+	// ByWindow says that the range has selected rows by the ends of their windows.
+	ByWindow bool `json:"byWindow,omitempty"`
 
 	Count        int64 `json:"count"`        // rows in the range
 	Selected     int64 `json:"selected"`     // those of the groups in the query
@@ -76,7 +79,8 @@ type Group struct {
 // Choosing the groups with the highest values instead would need a second pass.
 type Reducer struct {
 	q           Query
-	find        string // Query.Find in lower case
+	ends        windows.Span // of the windows in the range
+	find        string       // Query.Find in lower case
 	scanner     rows.Scanner
 	result      Result
 	first, last int64 // times of the oldest and the newest value
@@ -90,7 +94,8 @@ type Reducer struct {
 // NewReducer returns a Reducer for a query from [ParseQuery].
 func NewReducer(q Query) *Reducer {
 	r := &Reducer{
-		q: q, find: strings.ToLower(q.Find), result: Result{Step: 1}, first: math.MaxInt64, last: math.MinInt64,
+		q: q, ends: doubts.EndsBetween(q.From, q.To), find: strings.ToLower(q.Find),
+		result: Result{Step: 1}, first: math.MaxInt64, last: math.MinInt64,
 		all: line{}, lines: map[string]line{}, groups: map[string]*Summary{},
 	}
 	for _, name := range q.Groups {
@@ -102,7 +107,7 @@ func NewReducer(q Query) *Reducer {
 // Add counts a record if its row is in the range. It does not keep the record.
 func (r *Reducer) Add(record *Record) {
 	at := r.timeOf(record)
-	if r.q.Time == "" && !r.inRange(at) {
+	if r.q.Time == "" && !r.inRange(record, at) {
 		return
 	}
 	members, err := r.scanner.Scan(record.Value, record.Sender)
@@ -111,15 +116,16 @@ func (r *Reducer) Add(record *Record) {
 		at, readable = column(members, r.q.Time).Time()
 	}
 	if !readable {
-		if r.inRange(r.timeOf(record)) {
+		if r.inRange(record, r.timeOf(record)) {
 			r.result.Unreadable++
 		}
 		return
 	}
-	if !r.inRange(at) {
+	if !r.inRange(record, at) {
 		return
 	}
 	r.result.Count++
+	r.result.ByWindow = r.result.ByWindow || r.isWindowEnd(record, at)
 	if record.Revision {
 		r.result.Revisions++
 	}
@@ -135,7 +141,16 @@ func (r *Reducer) Add(record *Record) {
 	}
 }
 
-func (r *Reducer) inRange(t time.Time) bool {
+// isWindowEnd reports whether the time of a row is the end of its window, or a column that copies that end.
+func (r *Reducer) isWindowEnd(record *Record, t time.Time) bool {
+	return record.Version.Labeled && !r.q.AllVersions && t.UnixMilli() == record.Version.Label.End.Millis()
+}
+
+// inRange reports whether the range has a record, given the time of its row.
+func (r *Reducer) inRange(record *Record, t time.Time) bool {
+	if r.isWindowEnd(record, t) {
+		return r.ends.HasMillis(t.UnixMilli())
+	}
 	return (r.q.From.IsZero() || !t.Before(r.q.From)) && (r.q.To.IsZero() || t.Before(r.q.To))
 }
 

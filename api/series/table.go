@@ -23,8 +23,8 @@ type Source func(share func() float64, visit func(*Record) error) error
 func Reduce(q Query, topic string, source Source) (Result, error) {
 	t := table{source: source, last: map[int32]int64{}}
 	needsIndex := func() bool { return !q.AllVersions && t.all.NeedsIndex() }
-	reducer, onEdge := NewReducer(q), false
-	ends := doubts.EndsBetween(q.From, q.To) // also of the rows that are missing
+	reducer := NewReducer(q)
+	ends := reducer.ends // also of the rows that are missing
 	err := source(func() float64 {
 		if needsIndex() {
 			return 0.25 // leaves time for the other passes
@@ -33,9 +33,6 @@ func Reduce(q Query, topic string, source Source) (Result, error) {
 	}, func(r *Record) error {
 		t.all.Add(&r.Version)
 		t.last[r.Partition] = r.Offset
-		if l := &r.Version.Label; r.Version.Labeled && newest.EndsDayAt(l, q.From, q.To) {
-			onEdge = onEdge || reducer.selects(r) == reducer.inRange(l.End.Time()) // a time column may have the window's start
-		}
 		if end := r.Version.Label.End; r.Version.Labeled && !ends.Has(end) && reducer.selects(r) { // by another time than its window's end
 			ends = ends.Join(windows.Instant(end))
 		}
@@ -74,9 +71,6 @@ func Reduce(q Query, topic string, source Source) (Result, error) {
 	reported := q.Doubts.Reported(doubts.Selection{Ends: ends})
 	result.Doubts = q.Doubts.Periods(reported)
 	result.Warnings = append(q.Doubts.AddWarning(index.Warnings(topic), reported), q.Doubts.RemarksOn(ends)...)
-	if onEdge {
-		result.Warnings = append(result.Warnings, newest.EdgeWarning(topic))
-	}
 	return result, nil
 }
 
@@ -125,5 +119,5 @@ func (r *Reducer) selects(record *Record) bool {
 			at = t
 		}
 	}
-	return r.inRange(at)
+	return r.inRange(record, at)
 }

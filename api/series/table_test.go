@@ -44,15 +44,37 @@ func TestOnlyTheNewestVersionIsCharted(t *testing.T) {
 	}
 }
 
-func TestAChartWarnsOfADayOnItsEdge(t *testing.T) {
-	day := newest.Record{Labeled: true, Label: rowid.Label{Start: windows.Day, End: 2 * windows.Day}}
-	for column, want := range map[string]int{"": 1, "start": 0} {
-		q := Query{Value: "n", Points: 10, Time: column, To: day.Label.End.Time()}
-		result, err := Reduce(q, "t", func(_ func() float64, visit func(*Record) error) error {
-			return visit(&Record{Value: []byte(`{"n":1,"start":"1970-01-02T00:00:00Z"}`), Version: day})
+func TestARangeHasTheDaysThatEndInIt(t *testing.T) {
+	const secondAndThird, firstAndSecond = 4 + 8, 2 + 4
+	for name, c := range map[string]struct {
+		Query
+		sum      float64
+		byWindow bool
+	}{
+		"by window":    {sum: secondAndThird, byWindow: true},
+		"end column":   {Query: Query{Time: "end"}, sum: secondAndThird, byWindow: true},
+		"start column": {Query: Query{Time: "start"}, sum: secondAndThird},
+		"all versions": {Query: Query{AllVersions: true}, sum: firstAndSecond},
+	} {
+		c.Value, c.Points, c.From, c.To = "n", 10, windows.Day.Time(), (3 * windows.Day).Time()
+		result, err := Reduce(c.Query, "t", func(_ func() float64, visit func(*Record) error) (err error) {
+			for day := windows.Tick(1); day <= 4 && err == nil; day++ {
+				l := rowid.Label{Start: (day - 1) * windows.Day, End: day * windows.Day}
+				row := fmt.Appendf(nil, `{"n":%d,"start":%q,"end":%q}`, 1<<day, l.Start.Time().Format(time.RFC3339), l.End.Time().Format(time.RFC3339))
+				err = visit(&Record{Offset: int64(day), Timestamp: l.End.Time(), Value: row, Version: newest.Record{Labeled: true, Label: l}})
+			}
+			return err
 		})
-		if len(result.Warnings) != want || err != nil {
-			t.Errorf("the time column %q gives %v, %v", column, result.Warnings, err)
+
+		var sum float64
+		for _, p := range result.All {
+			sum += p.Sum
+		}
+		if err != nil || result.Warnings != nil {
+			t.Errorf("%s: %v, %v", name, result.Warnings, err)
+		}
+		if sum != c.sum || result.ByWindow != c.byWindow {
+			t.Errorf("%s: the sum is %v, and byWindow is %t", name, sum, result.ByWindow)
 		}
 	}
 }

@@ -21,8 +21,8 @@ type Request struct {
 	Columns []rows.Column // the declared columns of the topic
 	// From and To select the records whose timestamps are in [From, To). A zero time is no bound.
 	From, To time.Time
-	// Newest leaves out the rows that are replaced or withdrawn, and selects the rows of windows by their
-	// window's time.
+	// Newest leaves out the rows that are replaced or withdrawn, and selects the rows of windows that end
+	// in (From, To].
 	Newest bool
 	// Doubts has the doubtful windows of the topic.
 	Doubts doubts.Table
@@ -85,11 +85,6 @@ func Write(ctx context.Context, log *eventlog.Log, r Request, w io.Writer) (coun
 		return 0, err
 	}
 	e.warn(e.Doubts.RemarksOn(e.ends)...)
-	if e.onEdge {
-		warning := newest.EdgeWarning(r.Topic)
-		warning.Message += ", and export with --newest"
-		e.warn(warning)
-	}
 	return count, encoder.Close()
 }
 
@@ -135,8 +130,7 @@ type exporter struct {
 	all    newest.Summary // of the records of the first pass
 	hidden newest.Index
 	// ends has the range, for the sake of missing rows, and the windows of the selected rows.
-	ends   windows.Span
-	onEdge bool // a day or month ends at From or To
+	ends windows.Span
 }
 
 // pass visits the selected rows of the spans. It returns the smallest spans that hold these rows.

@@ -3,7 +3,6 @@ package export
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -20,11 +19,11 @@ func (e *exporter) selects(partition int32, r *eventlog.Record) bool {
 		record.Key, record.Body = r.Key, r.Value
 		newest.ReadHeaders(record, r.Headers)
 	}
-	if e.Newest && record.Labeled {
-		at = time.UnixMilli(record.Label.End.Millis())
-	}
-	e.onEdge = e.onEdge || (record.Labeled && newest.EndsDayAt(&record.Label, e.From, e.To))
+
 	inRange := (e.From.IsZero() || !at.Before(e.From)) && (e.To.IsZero() || at.Before(e.To))
+	if e.Newest && record.Labeled {
+		inRange = doubts.EndsBetween(e.From, e.To).HasMillis(record.Label.End.Millis())
+	}
 
 	selected := inRange && (e.Accept == nil || e.Accept(r))
 	if selected && record.Labeled {

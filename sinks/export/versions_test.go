@@ -33,7 +33,7 @@ func TestExportOfVersions(t *testing.T) {
 		"n 1 replacedRows":         {To: second(2)},
 		"n 3":                      {From: second(3), To: second(4)},
 		"n 3 8":                    {Newest: true},
-		"n 8":                      {Newest: true, To: second(3)},
+		"n 8":                      {Newest: true, To: second(2)},
 	} {
 		var out, warned bytes.Buffer
 		r.Topic, r.Format, r.Warn = env.Topic, encode.CSV, func(w warning.Coded) { warned.WriteString(w.Code) }
@@ -44,18 +44,19 @@ func TestExportOfVersions(t *testing.T) {
 	}
 }
 
-func TestAnExportWarnsOfADayOnItsEdge(t *testing.T) {
+func TestTheNewestRowsOfARangeAreThoseThatEndInIt(t *testing.T) {
 	env := sinktest.NewEnv(t)
 	end := time.Now().Truncate(time.Hour)
 	label := rowid.Label{Start: windows.TickOf(end) - windows.Day, End: windows.TickOf(end)}
 	env.Commit(t, eventlog.Record{Timestamp: end, Value: []byte(`{"n":1}`), Headers: []eventlog.Header{{Key: rowid.Header, Value: label.AppendWindow(nil)}}})
-	for r, want := range map[*Request]string{
-		{Newest: true, To: end}: "windowEdge", {Newest: true, From: end}: "windowEdge", {To: end}: "windowEdge", {Newest: true, To: end.Add(time.Second)}: "",
+
+	for r, want := range map[*Request]int64{
+		{Newest: true, To: end}: 1, {Newest: true, From: end}: 0,
+		{To: end}: 0, {From: end}: 1,
 	} {
-		got := ""
-		r.Topic, r.Format, r.Warn = env.Topic, encode.CSV, func(w warning.Coded) { got += w.Code }
-		if _, err := Write(t.Context(), env.Log, *r, new(bytes.Buffer)); got != want || err != nil {
-			t.Errorf("%+v: got %q, %v; want %q", r, got, err, want)
+		r.Topic, r.Format, r.Warn = env.Topic, encode.CSV, func(w warning.Coded) { t.Errorf("%+v warns: %s", r, w.Message) }
+		if got, err := Write(t.Context(), env.Log, *r, new(bytes.Buffer)); got != want || err != nil {
+			t.Errorf("%+v: got %d rows, %v; want %d", r, got, err, want)
 		}
 	}
 }

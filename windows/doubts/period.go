@@ -23,14 +23,15 @@ type Period struct {
 	Devices []string `json:"devices,omitempty"`
 }
 
-// EndsBetween returns the times in [from, to), for a [Selection]. A zero time is no bound.
+// EndsBetween returns the ends of the windows that belong to a range, which are those in (from, to]. A zero time is
+// no bound.
 func EndsBetween(from, to time.Time) windows.Span {
 	first, end := int64(math.MinInt64), int64(math.MaxInt64)
 	if !from.IsZero() {
-		first = from.UnixMilli()
+		first = from.UnixMilli() + 1
 	}
 	if !to.IsZero() {
-		end = to.UnixMilli()
+		end = to.UnixMilli() + 1
 	}
 	return windows.SpanOfMillis(first, end)
 }

@@ -37,7 +37,7 @@ func newTopicExportCmd(a *cli.App) *cobra.Command {
 	fs.StringVar(&e.to, "to", "", "end before this time, in the same forms as --from")
 	fs.StringVar(&e.device, "device", "", "export only the messages of this device; TOPIC must be devices")
 	fs.StringVar(&e.where, "where", "", "export only the rows that match this condition, written like the WHERE clause of a query")
-	fs.BoolVar(&e.newest, "newest", false, "export only the newest version of each window's row, and apply --from and --to to the window's time")
+	fs.BoolVar(&e.newest, "newest", false, "export only the newest version of each window's row, and select the windows that end after --from, and at or before --to")
 	fs.StringVarP(&e.output, "output", "o", "-", "new file to write; - is standard output")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		query, err := e.query(time.Now())
