@@ -26,6 +26,7 @@ func (b *binder) scan(item *syntax.SourceItem) *relation {
 			x, c.Path = &syntax.Call{Pos: at, Name: "System.Timestamp", OfRecord: true}, nil
 		case c.isClock:
 			x, c.Path = ownField(at, []string{syntax.MeasuredColumn}), nil
+		case c.isPeriodBound(): // needs no conversion
 		case !hidden && (c.Type != syntax.TypeText || !syntax.EqualNames(c.Name, builtinNames[builtinDevice])):
 			x = b.listedField(x, c.Type)
 			if c.HasNumbers {

@@ -30,3 +30,19 @@ func LabelColumns() []Column {
 func (q *Query) ReadsLabel() bool {
 	return slices.ContainsFunc(q.fields, func(f field) bool { return f.builtin >= builtinState })
 }
+
+// The names of $start and $end in PostgreSQL's dialect.
+const periodStart, periodEnd = "period_start", "period_end"
+
+// PeriodColumns returns the columns that PostgreSQL's dialect lists for a topic with rows of windows.
+func PeriodColumns() []Column {
+	return []Column{
+		{Name: periodStart, Type: syntax.TypeTimestamp, Path: []string{syntax.StartColumn}},
+		{Name: periodEnd, Type: syntax.TypeTimestamp, Path: []string{syntax.EndColumn}},
+	}
+}
+
+// isPeriodBound reports whether a column is $start or $end under another name.
+func (c *Column) isPeriodBound() bool {
+	return len(c.Path) == 1 && (c.Path[0] == syntax.StartColumn || c.Path[0] == syntax.EndColumn)
+}

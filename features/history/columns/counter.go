@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/rowid/newest"
 )
 
 const (
@@ -29,6 +30,7 @@ var errEnough = errors.New("the sample has enough of this part")
 // So it finds the one row of a file that has a rare member, but parses only hundreds of a million rows with an array.
 type counter struct {
 	ofTwins bool
+	ofTopic bool
 	tally   tally
 	columns []column // of a file
 	strata  map[[2]int64]*stratum
@@ -42,6 +44,7 @@ type stratum struct{ rows, counted int }
 // count returns the tally of a part. If limit is positive, count stops after about that many bytes of rows.
 func count(ctx context.Context, p history.Part, source string, limit int) (tally, error) {
 	c := counter{ofTwins: source == syntax.TwinsSource, tally: tally{}, strata: map[[2]int64]*stratum{}, senders: map[string]bool{}}
+	c.ofTopic = !c.ofTwins && source != history.Devices
 	read := 0
 	err := p.Scan(ctx, func(b *history.Batch) error {
 		if b.Page != nil {
@@ -50,7 +53,7 @@ func count(ctx context.Context, p history.Part, source string, limit int) (tally
 		for i := range b.Len {
 			row := b.Row(i)
 			read += len(row.Key) + len(row.Body) + len(row.Readings)
-			if weight := c.weigh(c.stratumOf([2]int64{namesIn(row.Body), namesIn(row.Readings)}), row.Key); weight > 0 {
+			if weight := c.weigh(c.stratumOf([2]int64{namesIn(row.Body), namesIn(row.Readings) + namesIn(row.Properties)}), row.Key); weight > 0 {
 				c.parse(&row, weight)
 			}
 		}
@@ -102,6 +105,14 @@ func (c *counter) weigh(s *stratum, sender []byte) (weight int) {
 
 // parse counts the members of a row's events. Queries warn of what cannot be read.
 func (c *counter) parse(row *history.Row, weight int) {
+	if c.ofTopic {
+		var record newest.Record
+		row.Describe(&record)
+		if record.Labeled {
+			c.tally.addPeriods()
+		}
+	}
+
 	c.decoder.Envelope = &sql.Envelope{}
 	payload.SetReadings(c.decoder.Envelope, row.Readings)
 	c.decoder.Reset(row.Body)
@@ -153,8 +164,13 @@ func (c *counter) addPage(b *history.Batch) error {
 }
 
 func (c *counter) parseAt(page history.Page, i, weight int) error {
+	columns := history.Body | history.Readings
+	if c.ofTopic {
+		columns |= history.Key | history.Properties
+	}
+
 	var row history.Row
-	err := page.Row(i, history.Body|history.Readings, &row)
+	err := page.Row(i, columns, &row)
 	if err == nil {
 		c.parse(&row, weight)
 	}

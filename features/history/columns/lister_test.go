@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -19,6 +20,8 @@ import (
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/sql/syntax"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/rowid"
 )
 
 // rig is a source with real files. Its Group is the ID of the group's only device.
@@ -396,4 +399,32 @@ func TestOrderingTheNumbersOfATextColumnWarns(t *testing.T) {
 	checkAll()
 	r.flush(true)
 	checkAll()
+}
+
+func TestATopicWithRowsOfWindowsListsTheirPeriods(t *testing.T) {
+	label := rowid.Label{Start: windows.Day, End: 2 * windows.Day}
+	properties := history.AppendProperties(nil, maps.All(map[string]string{rowid.Header: string(label.AppendWindow(nil))}))
+
+	for _, c := range []struct {
+		source, body, want string
+		isLabeled          bool
+	}{
+		{source: "daily", body: `{"n":2}`, isLabeled: true, want: "time timestamptz, n double, period_start timestamptz, period_end timestamptz"},
+		{source: "daily", body: `{"Period_Start":"a"}`, isLabeled: true, want: "time timestamptz, Period_Start text, period_end timestamptz"},
+		{source: "alerts", body: `{"n":2}`, want: "time timestamptz, n double"},
+		{source: history.Devices, body: `{"n":2}`, isLabeled: true, want: "n double"},
+	} {
+		r := newRig(t, c.source)
+		r.add("a", 1, c.body)
+		if c.isLabeled {
+			r.log[0].Properties = properties
+		}
+
+		inLog := r.columns()
+		r.flush(true)
+		r.restart()
+		if inFile := r.columns(); inLog != c.want || inFile != c.want {
+			t.Errorf("%+v: the log gives %q, and a file %q", c, inLog, inFile)
+		}
+	}
 }

@@ -19,7 +19,7 @@ var twinColumns = []sql.Column{
 }
 
 // table returns the table of a source with some fields. The declared columns come first, in their own order,
-// and then the other fields, by name.
+// then the other fields by name, and then the bounds of the rows' periods.
 func (s *Source) table(seen tally) sql.SourceTable {
 	var columns []sql.Column
 	taken := map[string]bool{}
@@ -50,6 +50,14 @@ func (s *Source) table(seen tally) sql.SourceTable {
 		}
 	}
 	slices.SortFunc(columns[declared:], func(a, b sql.Column) int { return strings.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name)) })
+
+	for _, column := range sql.PeriodColumns() {
+		isOwn := taken[column.Name] || seen[keyOf(column.Name)] != nil // even if the limit has left that field out
+		if seen.hasPeriods() && !isOwn {
+			columns = append(columns, column)
+		}
+	}
+
 	return sql.NewSourceTable(s.Name, columns)
 }
 

@@ -3,6 +3,7 @@ package columns
 import (
 	"cmp"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 
@@ -178,6 +179,12 @@ func (t tally) addMembers(parent []string, members []windows.Field, weight, vote
 		}
 	}
 }
+
+// addPeriods notes that some records are rows of windows. The note is a field without a name, which no record has,
+// and ranks so high that it survives trimming.
+func (t tally) addPeriods() { t.at([]string{""}).stored = math.MaxInt64 }
+
+func (t tally) hasPeriods() bool { return t[keyOf("")] != nil }
 
 // addColumn notes what a file's column has. Some of those values may have been counted in parsed rows already.
 func (t tally) addColumn(path []string, c counts) {

@@ -67,6 +67,8 @@ func (s *Service) openSurvey(ctx context.Context, user users.User, source *colum
 	f := history.Filter{To: math.MaxInt64, Columns: history.Key | history.Time | history.Body}
 	if source.Name == history.Devices {
 		f.Columns |= history.Readings
+	} else if source.Name != pastsql.Twins {
+		f.Columns |= history.Properties // for the labels
 	}
 	var young newcomers
 	if source.Group != "" {
