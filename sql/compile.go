@@ -124,7 +124,13 @@ func (u *compilation) plan(text string) (*Plan, error) {
 	u.warnings = s.Warnings
 	u.faults.add(checkRules(&s.Notes, u.o))
 	plan, err := &Plan{ReadsClock: s.ReadsClock}, error(nil)
-	if b := newBinder(u, s, plan); u.o.Finite && b.isNeeded() {
+	b := newBinder(u, s, plan)
+	needsBinder := u.o.Finite && b.isNeeded()
+	if u.o.Finite && b.err == nil {
+		b.traceLineages()
+	}
+
+	if needsBinder {
 		err = b.run()
 	} else if plan.Result = (&Stage{}); !u.o.Finite {
 		plan.Result.Queries = u.script(s)

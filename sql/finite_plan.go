@@ -26,6 +26,11 @@ type Plan struct {
 	FollowsRange bool
 	// RereadsRows says that two stages compute the same rows, and must agree: see [domain].
 	RereadsRows bool
+
+	// Lineages has the lineages of the result's columns by their places. It is nil if the result has a star.
+	Lineages []Lineage
+	// DailyGroups are the places where the script groups $time of a topic into days or longer.
+	DailyGroups []DailyGroup
 }
 
 // Stage is one step of a [Plan]. At most one of the fields from Queries to Given is set. A stage without any of

@@ -147,6 +147,8 @@ func (q *Query) runWith(ctx context.Context, o Options, refresh *refresh) (Stats
 	if o.explanation != nil && !o.explanation.analyzes {
 		return Stats{}, q.listParts(ctx, o)
 	}
+	defer q.watchDailyGroups(&o)()
+
 	if q.Staged {
 		return q.runStages(ctx, o)
 	}
