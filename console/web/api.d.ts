@@ -1368,6 +1368,13 @@ export interface components {
             bucketMs?: number;
             /** @description The start of the window for each of `times`, if the windows can differ from `bucketMs`, as months and the days of a time zone do. */
             starts?: number[];
+            /** @description The periods that the rows stand for, if a column has the start or the end of a window, of a bucket, or of a row of a result topic. A time series over readings has `bucketMs` instead. */
+            periods?: {
+                /** @description The column with the start or the end. */
+                column: string;
+                /** @description The start and the end in Unix milliseconds, for each of `rows` or `times`. */
+                bounds: (number[] | null)[];
+            };
             /** @description For a time series: the query has too many rows, so nothing is known after the last of `times`. */
             endsEarly?: boolean;
             /** @description For a variable: at most 1,000, in ascending order. */
@@ -3765,6 +3772,8 @@ export interface components {
             selected: number;
             /** @description Number of rows in the range whose value is not a number or a boolean. */
             withoutValue: number;
+            /** @description The time of some rows is the end of their window. The range has those that end after `from`, and at or before `to`. */
+            byWindow?: boolean;
             /** @description Number of rows in the range that are early or corrected results of a window. */
             revisions: number;
             /** @description Number of rows in the range that were left out, because they were replaced or withdrawn. */

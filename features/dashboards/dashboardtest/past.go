@@ -3,6 +3,7 @@ package dashboardtest
 import (
 	"context"
 	"fmt"
+	"maps"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -13,7 +14,10 @@ import (
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql/past"
+	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/doubts"
+	"github.com/gemello/gemello/windows/rowid"
+	"github.com/gemello/gemello/windows/rowid/newest"
 )
 
 // Hub is the name of the hub.
@@ -50,6 +54,18 @@ func (p *Past) Add(source, key string, ago time.Duration, body string) {
 	}
 	rows := p.sources[source]
 	p.sources[source] = append(rows, history.Row{Key: []byte(key), Time: p.Now().Add(-ago).UnixMilli(), Offset: int64(len(rows)), Body: []byte(body)})
+}
+
+// AddRow appends the row of a window, which is written now.
+func (p *Past) AddRow(topic string, start, end time.Time, body string) {
+	label := rowid.Label{Start: windows.TickOf(start), End: windows.TickOf(end), Version: 1}
+	properties := history.AppendProperties(nil, maps.All(map[string]string{rowid.Header: string(label.AppendWindow(nil))}))
+
+	p.Add(topic, "", 0, body)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	rows := p.sources[topic]
+	rows[len(rows)-1].Properties = properties
 }
 
 // Upload appends a message that arrives now, with one reading that was measured some time ago.
@@ -97,7 +113,7 @@ func (p place) Run(ctx context.Context, q *past.Query, r pastsql.Request) (past.
 	o.From, o.To = r.Millis()
 	o.Measured = r.Measured
 	o.Limit = r.Limit
-	o.Row, o.Warn = r.Row, r.Warn
+	o.Row, o.Values, o.Warn = r.Row, r.Values, r.Warn
 	stats, err := q.Refresh(ctx, o, r.Memo)
 	p.past.Queries.Add(1)
 	p.past.Records.Add(stats.Records)
@@ -113,8 +129,11 @@ func (p place) Open(_ context.Context, source string, f history.Filter) (*histor
 	}
 	matching := &part{filter: f}
 	for i := range rows {
-		if rows[i].Time >= f.From && rows[i].Time < f.To {
+		var record newest.Record
+		rows[i].Describe(&record)
+		if record.Labeled || (rows[i].Time >= f.From && rows[i].Time < f.To) { // a table selects its rows itself
 			matching.batch.Append(&rows[i])
+			matching.labels.Add(&record)
 		}
 	}
 	s := &history.Snapshot{Close: func() {}, Doubts: p.past.Doubts}
@@ -127,10 +146,11 @@ func (p place) Open(_ context.Context, source string, f history.Filter) (*histor
 type part struct {
 	filter history.Filter
 	batch  history.Batch
+	labels newest.Summary
 }
 
 func (p *part) Info() history.PartInfo {
-	return history.PartInfo{MinTime: p.filter.From, MaxTime: p.filter.To - 1, Rows: int64(p.batch.Len)}
+	return history.PartInfo{MinTime: p.filter.From, MaxTime: p.filter.To - 1, Rows: int64(p.batch.Len), Labels: p.labels}
 }
 
 func (p *part) Scan(_ context.Context, visit func(*history.Batch) error) error {

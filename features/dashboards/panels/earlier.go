@@ -97,7 +97,7 @@ func (s seriesRun) readEarlier(ctx context.Context, c *series, e *earlierStates,
 	}
 	found := earlierStates{last: map[string]earlierState{}}
 	r.Span = windows.SpanOfMillis(from, to)
-	_, err := s.place.Run(ctx, s.query, pastsql.Request{Range: r, Row: func(encoded []byte) error {
+	_, err := s.place.Run(ctx, s.query.Query, pastsql.Request{Range: r, Row: func(encoded []byte) error {
 		row, err := c.parse(encoded)
 		for _, m := range row.values {
 			if text, ok := stateOf(&m.Value); ok {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"hash/fnv"
 	"maps"
 	"slices"
 	"time"
@@ -20,7 +19,6 @@ import (
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -152,17 +150,14 @@ func (j *Job) Run(ctx context.Context, lane results.Lane, previous any) (results
 	if err != nil {
 		return results.Outcome{}, err
 	}
-	bucket, columns := bucketFor(j.Kind, r), fnv.New64a()
-	q, err := j.CompileSQL(func(name string) (any, error) {
-		if name == definition.Bucket {
-			return bucket.Seconds(), nil
-		}
-		return j.Values.Lookup(name)
-	}, past.CompileOptions{Now: now, Zone: j.Zone, Measured: r.Measured, Tables: j.tables(ctx, columns)})
+	earlier, _ := previous.(*state)
+	q, err := j.compile(ctx, place, r, earlier.periodsAt(now), now)
 	if err != nil {
-		return results.Outcome{}, fmt.Errorf("%w%.0w", err, rest.ErrSQL)
+		return results.Outcome{}, err
 	}
-	s := j.resume(previous, bucket, columns.Sum64(), now)
+
+	s := j.resume(earlier, q.hash, now)
+	s.periods = q.periods
 	if j.IsPostgres() {
 		place = renderingPlace{place, j.rendering()}
 	}
@@ -212,15 +207,19 @@ func (j *Job) collector(columns []string) collector {
 	return newTable(columns)
 }
 
-func (j *Job) runRows(ctx context.Context, place pastsql.Place, q *past.Query, r pastsql.Request) (results.Outcome, error) {
+func (j *Job) runRows(ctx context.Context, place pastsql.Place, q *compiled, r pastsql.Request) (results.Outcome, error) {
 	c := j.collector(q.Columns)
 	var n notes
 	r.Limit, r.Row, r.Warn = int64(c.limit()), c.add, n.warn
-	stats, err := place.Run(ctx, q, r)
+	stats, err := place.Run(ctx, q.Query, r)
 	if err != nil {
 		return results.Outcome{}, err
 	}
 	n.Doubts = stats.Doubts
+
+	if t, ok := c.(*table); ok {
+		t.label(q.tableLabeler(t.columns))
+	}
 	return c.finish(n, stats.Truncated), nil
 }
 

@@ -33,15 +33,15 @@ func TestATimelineHasTheLastColumnAsItsState(t *testing.T) {
 
 func TestCalendarRangesBeginAtMidnight(t *testing.T) {
 	now := time.Date(2030, 3, 31, 15, 4, 5, 0, time.UTC)
-	var buckets []time.Duration
+	var buckets []windows.Tick
 	for span, day := range map[string]int{definition.Today: 31, definition.ThisMonth: 1} {
 		r, err := (&Job{Span: span}).Range(now)
 		if want := (pastsql.Range{Span: windows.SpanOfMillis(time.Date(2030, 3, day, 0, 0, 0, 0, time.UTC).UnixMilli(), now.UnixMilli())}); err != nil || r != want {
 			t.Errorf("%s is %v, want %v: %v", span, r, want, err)
 		}
-		buckets = append(buckets, bucketFor(definition.Columns, r))
+		buckets = append(buckets, bucketFor(definition.Columns, r, length{}, true).fixed)
 	}
-	if slices.Sort(buckets); !slices.Equal(buckets, []time.Duration{30 * time.Minute, 24 * time.Hour}) {
+	if slices.Sort(buckets); !slices.Equal(buckets, []windows.Tick{30 * windows.Minute, windows.Day}) {
 		t.Errorf("the columns are %v wide", buckets)
 	}
 }

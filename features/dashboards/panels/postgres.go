@@ -2,8 +2,6 @@ package panels
 
 import (
 	"context"
-	"fmt"
-	"hash"
 
 	"github.com/gemello/gemello/features/dashboards/definition"
 	"github.com/gemello/gemello/hub/pastsql"
@@ -11,17 +9,12 @@ import (
 	"github.com/gemello/gemello/sql/past"
 )
 
-// tables returns what the names after FROM mean. It adds the columns of the tables to a hash.
-func (j *Job) tables(ctx context.Context, columns hash.Hash) func(name string) (sql.SourceTable, error) {
-	if !j.IsPostgres() {
-		return pastsql.Tables(ctx, j.Past, j.User)
+// tables returns what the names after FROM mean.
+func (j *Job) tables(ctx context.Context) func(name string) (sql.SourceTable, error) {
+	if j.IsPostgres() {
+		return pastsql.TypedTables(ctx, j.Past, j.User)
 	}
-	find := pastsql.TypedTables(ctx, j.Past, j.User)
-	return func(name string) (sql.SourceTable, error) {
-		t, err := find(name)
-		fmt.Fprint(columns, t.Source, t.Columns)
-		return t, err
-	}
+	return pastsql.Tables(ctx, j.Past, j.User)
 }
 
 // rendering returns how the job's kind of panel needs the values of PostgreSQL's dialect.

@@ -43,7 +43,8 @@ type point struct {
 // number or bit is a value.
 type series struct {
 	timeColumn string
-	window     *window // may be nil
+	window     *window  // may be nil
+	labeler    *labeler // may be nil
 	keys       map[string]bool
 	otherTimes map[string]bool // further columns with a time, which are ignored
 	lines      map[lineKey][]point
@@ -240,6 +241,7 @@ func (c *series) encode(moreRows bool) []byte {
 		Series    []encodedLine `json:"series"`
 		BucketMs  int64         `json:"bucketMs,omitempty"`
 		Starts    []int64       `json:"starts,omitempty"`
+		Periods   *labels       `json:"periods,omitempty"`
 		States    []string      `json:"states,omitempty"`
 		EndsEarly bool          `json:"endsEarly,omitempty"`
 		notes
@@ -250,6 +252,12 @@ func (c *series) encode(moreRows bool) []byte {
 	if c.window != nil && !c.window.Regular() { // days and months differ in length
 		for _, end := range times {
 			result.Starts = append(result.Starts, c.window.Start(windows.TickOfMillis(end)).Millis())
+		}
+	}
+	if c.labeler != nil {
+		result.Periods = &labels{Column: c.timeColumn, Bounds: make([]*[2]int64, len(times))}
+		for i, at := range times {
+			result.Periods.Bounds[i] = c.labeler.boundsAt(at)
 		}
 	}
 	return rest.Marshal(result)

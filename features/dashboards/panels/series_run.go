@@ -32,7 +32,7 @@ type seriesState struct {
 type seriesRun struct {
 	job   *Job
 	place pastsql.Place
-	query *past.Query
+	query *compiled
 	state *state
 	// ofStates makes the last column a state instead of a number.
 	ofStates bool
@@ -40,21 +40,17 @@ type seriesRun struct {
 
 // run computes the series for a range.
 func (s seriesRun) run(ctx context.Context, r pastsql.Range) (results.Outcome, error) {
-	timeColumn, err := definition.TimeColumn(s.query, s.job.IsPostgres())
+	timeColumn, err := definition.TimeColumn(s.query.written, s.job.IsPostgres())
 	if err != nil {
 		return results.Outcome{}, fmt.Errorf("%w%.0w", err, rest.ErrSQL)
 	}
-	w, earlier := windowOf(s.query, timeColumn), s.state.series
-	if w != nil && (s.job.Zone != "" || w.Size >= windows.Day) {
-		r = w.align(r)
-	}
-	// Reading the whole first window keeps the line from dipping at its start.
-	fits := w != nil && w.Size.Millis() <= r.ToMillis()-r.FromMillis()
-	if fits || (w != nil && s.ofStates) {
-		r.Span = r.WithFromMillis(w.firstOf(r.FromMillis()))
-	}
-	incremental := fits && w.incremental && !r.Measured && !s.ofStates // each run numbers the states anew
-	c := newSeries(s.query, timeColumn, w)
+
+	w, earlier := windowOf(s.query.written, timeColumn), s.state.series
+	r, beginsWhole := s.rangeFor(w, r)
+	incremental := beginsWhole && w.incremental && !r.Measured && !s.ofStates // each run numbers the states anew
+
+	c := newSeries(s.query.Query, timeColumn, w)
+	c.labeler = s.labelerOf(timeColumn, w)
 	for i, column := range s.query.Result {
 		if s.job.IsPostgres() && column.Type.IsTime() {
 			c.otherTimes[s.query.Columns[i]] = true
@@ -74,7 +70,7 @@ func (s seriesRun) run(ctx context.Context, r pastsql.Range) (results.Outcome, e
 		request.Warn = c.warnInUpdate
 		c.keep(earlier, r.FromMillis(), request.FromMillis())
 	}
-	stats, err := s.place.Run(ctx, s.query, request)
+	stats, err := s.place.Run(ctx, s.query.Query, request)
 	if err != nil {
 		return results.Outcome{}, err
 	}
@@ -88,6 +84,43 @@ func (s seriesRun) run(ctx context.Context, r pastsql.Range) (results.Outcome, e
 		s.state.series = &seriesState{lines: c.lines, notes: c.notes, read: r, bytes: c.size(), updateShare: min(share, 1)}
 	}
 	return outcome, nil
+}
+
+// rangeFor returns the range to read, and whether it begins with the first millisecond of a window. w may be nil.
+func (s seriesRun) rangeFor(w *window, r pastsql.Range) (_ pastsql.Range, beginsWhole bool) {
+	if w == nil {
+		return r, false
+	}
+	from := r.FromMillis()
+	fits := w.Size.Millis() <= r.ToMillis()-from
+
+	// What lies on an edge belongs to the previous window, unless the range is by arrival: see package past.
+	if w.isEdge(from) && (w.StartInclusive || !r.Arrival) {
+		if !w.StartInclusive && (s.ofStates || (w.incremental && !r.Measured)) { // both count in whole milliseconds
+			r.Span = r.WithFromMillis(from + 1)
+		}
+		return r, fits
+	}
+
+	// Reading the whole first window keeps a line from dipping at its start. But columns must add up to the total of
+	// the range, and a year of daily rows must not begin with the last days of December.
+	isTotal := s.job.Kind == definition.Columns || len(s.query.periods.list) > 0
+	if !s.ofStates && (isTotal || !fits) {
+		return r, false
+	}
+	r.Span = r.WithFromMillis(w.firstOf(from))
+	return r, true
+}
+
+// labelerOf returns the labeler for the times of the points, or nil if their windows say all. w may be nil.
+func (s seriesRun) labelerOf(timeColumn string, w *window) *labeler {
+	switch {
+	case s.ofStates || (w != nil && len(s.query.periods.list) == 0):
+		return nil
+	case w == nil:
+		return s.query.labelerOf(timeColumn)
+	}
+	return &labeler{timeColumn, true, func(end windows.Tick) (windows.Span, bool) { return s.query.periodOfWindow(w, end.Millis()), true }}
 }
 
 // keep takes over the warnings of an earlier run, and its windows that lie in [from, to).

@@ -43,6 +43,12 @@ func run(t *testing.T, j *Job, state any) (o results.Outcome, r result) {
 	return o, r
 }
 
+// withoutResults returns the state for a whole run that need not look for the periods of its topics again.
+func withoutResults(previous any) *state {
+	s := previous.(*state)
+	return &state{periods: s.periods, recheck: s.recheck}
+}
+
 func TestAnUpdateEqualsAWholeRun(t *testing.T) {
 	const sum, bucket = "SELECT System.Timestamp() AS time, site, SUM(v) AS v FROM ", " GROUP BY site, TumblingWindow(second, @bucket)"
 	seeds := uint64(1)
@@ -89,7 +95,7 @@ func TestAnUpdateEqualsAWholeRun(t *testing.T) {
 					past.Records.Store(0)
 					outcome, got := run(t, job, state)
 					state, updated = outcome.State, updated+past.Records.Swap(0)
-					_, want := run(t, job, nil)
+					_, want := run(t, job, withoutResults(state))
 					if whole += past.Records.Load(); !reflect.DeepEqual(got, want) || step > 2 && len(got.Series) == 0 {
 						t.Fatalf("seed %d, step %d: the update gives %s", seed, step, outcome.JSON)
 					}

@@ -25,23 +25,31 @@ type state struct {
 	series  *seriesState   // nil unless a time series cannot use the memo
 	earlier *earlierStates // nil unless the job is a timeline of states
 
-	bucket    time.Duration // the value of @bucket
-	columns   uint64        // a hash of the tables' columns, on whose types the partial results depend
-	groupSize int           // see Group.Size
-	recheck   time.Time     // when the next recheck is due; the first run counts as one
+	periods periods // are read again with each recheck
+
+	query     uint64    // see compiled.hash
+	groupSize int       // see Group.Size
+	recheck   time.Time // when the next recheck is due; the first run counts as one
 }
 
 // resume returns the state for a run of a job, given the state of the previous outcome.
-func (j *Job) resume(previous any, bucket time.Duration, columns uint64, now time.Time) *state {
-	s, _ := previous.(*state)
-	if s == nil || s.bucket != bucket || s.columns != columns || s.groupSize != j.Group.Size { // the state lacks the devices that have joined
-		s = &state{memo: past.Memo{MaxBytes: j.MemoBytes}, bucket: bucket, columns: columns, groupSize: j.Group.Size}
+func (j *Job) resume(s *state, query uint64, now time.Time) *state {
+	if s == nil || s.query != query || s.groupSize != j.Group.Size { // the state lacks the devices that have joined
+		s = &state{memo: past.Memo{MaxBytes: j.MemoBytes}, query: query, groupSize: j.Group.Size}
 	}
 	if s.memo.Settled = now.Add(-overlap).UnixMilli(); s.isDue(now) {
 		s.memo.Doubt()
 		s.series, s.earlier = nil, nil
 	}
 	return s
+}
+
+// periodsAt returns the periods that a run at a time may take over. s may be nil.
+func (s *state) periodsAt(now time.Time) periods {
+	if s == nil || s.isDue(now) {
+		return periods{}
+	}
+	return s.periods
 }
 
 func (s *state) isDue(now time.Time) bool { return !now.Before(s.recheck) }
@@ -60,8 +68,9 @@ func (s *state) succeeded(o *results.Outcome, began time.Time) {
 }
 
 func (s *state) size() int {
+	size := s.memo.Size() + 16*cap(s.periods.list)
 	if s.series != nil {
-		return s.memo.Size() + s.series.bytes
+		return size + s.series.bytes
 	}
-	return s.memo.Size() + s.earlier.size()
+	return size + s.earlier.size()
 }

@@ -28,6 +28,7 @@ type table struct {
 	rows    []json.RawMessage
 	bytes   int
 	scanner rows.Scanner
+	periods *labels // may be nil
 }
 
 func newTable(columns []string) *table {
@@ -52,6 +53,23 @@ func (t *table) add(row []byte) error {
 	return err
 }
 
+// label notes the period of each row. l may be nil.
+func (t *table) label(l *labeler) {
+	if l == nil {
+		return
+	}
+
+	t.periods = &labels{Column: l.column, Bounds: make([]*[2]int64, len(t.rows))}
+	for i, row := range t.rows {
+		members, _ := split(&t.scanner, row) // add has checked the row
+		for _, m := range members {
+			if at, ok := m.Time(); ok && string(m.Name) == l.column {
+				t.periods.Bounds[i] = l.boundsAt(at.UnixMilli())
+			}
+		}
+	}
+}
+
 func (t *table) finish(n notes, more bool) results.Outcome {
 	switch {
 	case t.bytes > maxRowBytes:
@@ -62,8 +80,9 @@ func (t *table) finish(n notes, more bool) results.Outcome {
 	return results.Outcome{JSON: rest.Marshal(struct {
 		Columns []string          `json:"columns"`
 		Rows    []json.RawMessage `json:"rows"`
+		Periods *labels           `json:"periods,omitempty"`
 		notes
-	}{t.columns, t.rows, n})}
+	}{t.columns, t.rows, t.periods, n})}
 }
 
 func split(s *rows.Scanner, row []byte) ([]rows.Member, error) {

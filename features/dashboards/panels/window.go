@@ -2,33 +2,11 @@ package panels
 
 import (
 	"math"
-	"time"
 
-	"github.com/gemello/gemello/features/dashboards/definition"
-	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/windows"
 )
-
-// maxBuckets is the most windows that @bucket gives a range, which is about one for every three pixels.
-// Columns must be wider, and a month must still have one for each day.
-const maxBuckets, maxColumnBuckets = 240, 32
-
-// bucketFor returns the value of @bucket: the smallest round duration that gives few enough windows.
-func bucketFor(kind definition.Kind, r pastsql.Range) time.Duration {
-	most := int64(maxBuckets)
-	if kind == definition.Columns {
-		most = maxColumnBuckets
-	}
-	const s, m, h, day = time.Second, time.Minute, time.Hour, 24 * time.Hour
-	for _, bucket := range []time.Duration{s, 2 * s, 5 * s, 10 * s, 15 * s, 30 * s, m, 2 * m, 5 * m, 10 * m, 15 * m, 30 * m, h, 2 * h, 3 * h, 6 * h, 12 * h, day} {
-		if r.ToMillis()-r.FromMillis() <= most*bucket.Milliseconds() {
-			return bucket
-		}
-	}
-	return 7 * day
-}
 
 // window describes a time series whose points are the tumbling windows of its query.
 //
@@ -62,22 +40,8 @@ func windowOf(q *past.Query, timeColumn string) *window {
 	}
 }
 
-// align moves those ends of a range by a millisecond that are edges of windows, such as the midnights of a month.
-// A window includes its end and not its start, but a range does the opposite. So December would begin with a
-// column for 30 November, and its last day would lack the row of midnight.
-func (w *window) align(r pastsql.Range) pastsql.Range {
-	if w.StartInclusive {
-		return r
-	}
-	isEdge := func(ms int64) bool { return w.FirstEnd(windows.TickOfMillis(ms)).Millis() == ms }
-	if isEdge(r.FromMillis()) {
-		r.Span = r.WithFromMillis(r.FromMillis() + 1)
-	}
-	if isEdge(r.ToMillis()) {
-		r.Span = r.WithToMillis(r.ToMillis() + 1)
-	}
-	return r
-}
+// isEdge reports whether a window ends at a time.
+func (w *window) isEdge(ms int64) bool { return w.EndFrom(windows.TickOfMillis(ms)).Millis() == ms }
 
 // firstOf returns the first millisecond of the window that contains a time.
 func (w *window) firstOf(ms int64) int64 {
