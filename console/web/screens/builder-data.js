@@ -79,6 +79,7 @@ function switchSource(form, value) {
     Object.assign(form, newForm({ source, topic, aggregate: form.aggregate }), {
       second: undefined,
       state: undefined,
+      byWindow: topic ? true : undefined,
     });
     return;
   }

@@ -6,7 +6,8 @@ import { labelOf } from '../base/labels.js';
 import { said } from '../base/parts.js';
 import { may } from '../base/rights.js';
 import { followAlarms } from './alarms-panel.js';
-import { stateWord, stretches, windowNote, windowStarts } from './dashboard-stretches.js';
+import { periodsOf } from './dashboard-periods.js';
+import { stateWord, stretches, windowNote } from './dashboard-stretches.js';
 import { valuesText } from './shared-alarms.js';
 import { save } from './shared-download.js';
 import { doubtText, presentIn } from './shared-present.js';
@@ -43,12 +44,12 @@ const deviceOf = (row) => String(cell(row, 'deviceId') ?? '');
 
 /** @param {Result} result @returns {Table} */
 function seriesTable(result) {
-  const { times = [], series = [], bucketMs } = result;
-  const edges = bucketMs ? [windowStarts(result), times] : [times];
+  const { times = [], series = [] } = result,
+    periods = periodsOf(result);
   return {
-    head: [...(bucketMs ? ['from', 'to'] : ['time']).map(zoned), ...series.map((s) => s.name)],
-    rows: times.map((_, i) => [
-      ...edges.map((edge) => timeCell(edge[i])),
+    head: [...(periods ? ['from', 'to'] : ['time']).map(zoned), ...series.map((s) => s.name)],
+    rows: times.map((t, i) => [
+      ...(periods?.[i] ?? [t]).map(timeCell),
       ...series.map((s) => s.values[i]),
     ]),
   };

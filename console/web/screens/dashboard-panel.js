@@ -11,6 +11,7 @@ import { moving } from '../base/state.js';
 import { withoutPaths } from '../frame/hub.js';
 import { alarmPanel } from './alarms-panel.js';
 import { gauge } from './dashboard-gauge.js';
+import { namedRows } from './dashboard-periods.js';
 import { seriesChart } from './dashboard-series.js';
 import { singleValue } from './dashboard-single.js';
 import { stateTimeline } from './dashboard-states.js';
@@ -66,7 +67,9 @@ function number(panel, result) {
 }
 
 /** @type {Body} */
-function bars(panel, { columns = [], rows = [] }) {
+function bars(panel, result) {
+  const { columns = [] } = result,
+    rows = namedRows(result);
   const numeric = columns.filter((name) => rows.some((row) => typeof cell(row, name) === 'number'));
   // A group, such as a floor, can be a number too.
   if (numeric.length === columns.length && numeric.length > 1 && rows.length > 1) numeric.shift();
@@ -217,14 +220,15 @@ const bodies = {
       const inputs = [result, panel.decimals, zoneName(), names.join()];
       if (inputs.some((input, i) => input !== filled[i])) {
         filled = inputs;
-        const list = rows.map((row, offset) => ({
+        const shown = namedRows(result);
+        const list = shown.map((row, offset) => ({
           values: names[offset] ? { ...row, deviceId: names[offset] } : row,
           offset,
           partition: 0,
           time: 0,
         }));
         const format = panel.decimals === undefined ? undefined : numberFormat(panel, []);
-        table.show(list, typedColumns(columns, rows), '', format);
+        table.show(list, typedColumns(columns, shown), '', format);
       }
       table.redraw(); // values turn stale
       return table.node;

@@ -32,6 +32,8 @@ import { caption, describe } from './shared-types.js';
  * @property {Path} [point] the position on a map. A last name such as `lat, lon` stands for two fields.
  * @property {Path[]} [cast] those of the chosen fields that are booleans, or numbers in strings
  * @property {boolean} [measured] single messages are listed by their time of measurement
+ * @property {boolean} [byWindow] single rows of a topic are listed by their periods. Without this choice, which older
+ *   panels lack, they are listed by when they were written.
  * @property {boolean} [datedTags] SQL reads a tag as it was at each message's time. Without this choice, which older
  *   panels lack, SQL reads the present tag.
  * @property {Record<string, import('./shared-types.js').Description>} [described] the labels and units of the chosen
@@ -244,7 +246,8 @@ export function queryOf(kind, form) {
     order = '';
 
   if (aggregate === 'none') {
-    const time = form.measured ? '$time' : 'EventEnqueuedUtcTime';
+    const unmeasured = form.byWindow ? 'System.Timestamp()' : 'EventEnqueuedUtcTime';
+    const time = form.measured ? '$time' : unmeasured;
     if (!latest) select(time, 'time');
     for (const path of form.columns) select(dialect.field(path), heading(path));
     if (!columns.length) return null;

@@ -3,11 +3,12 @@
 import { count } from '../base/format.js';
 import { deviceText } from '../base/labels.js';
 import { h } from '../base/nodes.js';
-import { windowStarts } from './dashboard-stretches.js';
+import { periodsOf } from './dashboard-periods.js';
 import { levelAt, numberFormat, withUnit } from './dashboard-values.js';
 import { resultChart } from './result-chart.js';
 import { MOST_LINES } from './result-choice.js';
 import { groupName } from './result-groups.js';
+import { periodName, periodTicks } from './result-periods.js';
 
 /** @typedef {import('../api').DashboardPanel} Panel */
 /** @typedef {import('../api').DashboardResult} Result */
@@ -18,6 +19,8 @@ const DASHES = [undefined, '6 4', '1 4'];
 
 /** A window of at most this many ms is drawn only once it has ended. */
 const SHORT = 30_000;
+/** A line has the point for a window of readings at its end, unless the window is at least this long. */
+const DAY = 86_400_000;
 
 /** Adds their labels to the IDs of devices in the name of a series. @param {Panel} panel @param {string} name */
 export const seriesName = ({ sql = '' }, name) =>
@@ -41,12 +44,13 @@ export function seriesChart(signal, zoom) {
     const { times = [], series = [], bucketMs = 0 } = result;
     const { secondAxis } = panel,
       columns = panel.kind === 'columns';
-    const starts = windowStarts(result);
+    const periods = columns || result.periods || bucketMs >= DAY ? periodsOf(result) : null;
+    const spans = periods ?? times.map((t) => [t, t]);
     // A column covers its whole window, also where that reaches beyond the range.
     const axis = columns
       ? {
-          from: Math.min(range.from, starts[0]),
-          to: Math.max(range.to, ...times.slice(-1)),
+          from: Math.min(range.from, spans[0][0]),
+          to: Math.max(range.to, spans[spans.length - 1][1]),
         }
       : range;
     // The newest window is still open, so it ends after the range. With few rows, it would bend the
@@ -56,10 +60,10 @@ export function seriesChart(signal, zoom) {
     const length = complete || times.length;
     /** @param {number} n the place in times @param {number} value */
     const point = (n, value) => {
-      const t = Math.min(Math.max(times[n], axis.from), axis.to);
+      const [first, last] = spans[n].map((t) => Math.min(Math.max(t, axis.from), axis.to));
       return {
-        first: columns ? starts[n] : t,
-        last: t,
+        first,
+        last,
         count: 0,
         sum: value,
         min: value,
@@ -103,7 +107,9 @@ export function seriesChart(signal, zoom) {
     chart.show({
       ...axis,
       label: panel.title ?? 'Time series',
-      step: bucketMs,
+      step: bucketMs || Math.min(...spans.map(([start, end]) => end - start)),
+      names: periods?.map(periodName),
+      ticks: periods ? periodTicks(periods, axis) : undefined,
       valueOf: (p) => p.sum,
       zero: columns,
       columns,

@@ -4,7 +4,7 @@ import { path, request } from '../base/api.js';
 import { bytes, counted, iso } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { problem, said } from '../base/parts.js';
-import { FRAMES, saveFrames } from './shared-frames.js';
+import { FRAMES, saveFrames } from './sql-frames.js';
 
 /** @typedef {import('./device-readings.js').Span & { by?: 'measured' }} Selection */
 

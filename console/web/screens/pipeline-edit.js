@@ -13,6 +13,7 @@ import { formatControls, formatFlags, formatQuery } from './pipeline-format.js';
 import { actorsOf, definition, timed } from './pipeline-query.js';
 import { trial } from './pipeline-edit-try.js';
 import { saverOf } from './resource-edit.js';
+import { fieldList } from './sql-fields.js';
 
 /** @typedef {import('../api').Pipeline} Pipeline */
 /** @typedef {import('../api').PipelineInput} PipelineInput */
@@ -164,7 +165,7 @@ export function editing(o) {
         other && h('div', { class: 'problem yet', role: 'alert' }, h('p', {}, 'Someone else changed this pipeline while you were editing it. Your draft is still in the editor.'),
           h('button', { type: 'button', click: () => take(definition(/** @type {Pipeline} */ (p))) }, 'Load their version'), ' ', h('button', { type: 'button', click: () => rebase(definition(/** @type {Pipeline} */ (p))) }, 'Keep my draft')),
         state.restored && h('p', { class: 'empty' }, 'Your last draft was restored. This draft has not been applied.'),
-        h('div', { class: 'editing' }, h('div', {}, text.node, known.list(text.insert), h('p', { class: 'shortcuts' }, h('small', {}, 'Ctrl+Space shows suggestions. Ctrl+Enter applies the query.')), codeControls(state.body, put)), settings()),
+        h('div', { class: 'editing' }, h('div', {}, text.node, fieldList(known, text.insert), h('p', { class: 'shortcuts' }, h('small', {}, 'Ctrl+Space shows suggestions. Ctrl+Enter applies the query.')), codeControls(state.body, put)), settings()),
         state.error && !other ? problem(state.error) : null,
         h('div', { class: 'bar foot' }, h('span', {}, kept()), h('span', { class: 'end' },
           p && h('button', { type: 'button', class: 'bad', click: o.remove }, 'Delete pipeline …'),

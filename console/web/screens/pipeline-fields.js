@@ -1,14 +1,12 @@
 // What the query editor offers: SQL keywords and functions, topics, and the fields of recent records.
 
 import { get } from '../base/api.js';
-import { count, counted } from '../base/format.js';
-import { h } from '../base/nodes.js';
-import { matchingFields, recentFields, typeOf } from './pipeline-recent.js';
+import { matchingFields, recentFields } from './pipeline-recent.js';
 
 /** @typedef {import('../base/editor.js').Suggestion} Suggestion */
 
 /** The sections of the sender's twin, which a query over device messages can read. */
-const twinSections = ['$tags.', '$twin.tags.', '$twin.properties.desired.', '$twin.properties.reported.'];
+export const twinSections = ['$tags.', '$twin.tags.', '$twin.properties.desired.', '$twin.properties.reported.'];
 
 /** @type {Suggestion[]} */
 const words = [
@@ -26,8 +24,7 @@ const words = [
 ];
 const pastWords = ['TOP', 'ORDER BY', 'DESC'].map((text) => ({ text }));
 const stateColumn = { text: '$state', detail: 'final, pending, outdated or incomplete' };
-/** How many fields the list below the editor shows. Completion knows all of them. */
-const LISTED = 30;
+const periodColumns = [{ text: '$start', detail: 'start of the row’s period' }, { text: '$end', detail: 'end of the row’s period' }];
 
 /** The names of the steps that WITH defines. @param {string} text */
 const stepsOf = (text) => [...text.matchAll(/\b([\w$]+)\s+AS\s*\(/gi)].map(([, name]) => name);
@@ -47,6 +44,7 @@ export function fields({ signal, inputs, format, changed, past }) {
   }, () => {}); // Completion works without topic names.
 
   return {
+    recent, format,
     get sources() { return sources; },
 
     /** Loads the fields of the topics that a query reads. @param {string} text */
@@ -64,26 +62,11 @@ export function fields({ signal, inputs, format, changed, past }) {
       if (inLiteral(before)) return [];
       if (/\b(from|join)\s+\[?$/i.test(before)) return [{ text: 'devices', detail: 'device messages' }, ...stepsOf(text).map((name) => ({ text: name, detail: 'step' })), ...topics].filter(starts).map((s) => (format().dialect ? { ...s, text: s.text.replace(/[[\]]/g, '"') } : s));
       if (/\binto\s+\[?$/i.test(before)) return topics.filter(starts);
-      const hasState = past && sources.some((s) => s !== 'devices' && s !== 'twins');
-      const state = format().dialect ? { ...stateColumn, text: '"$state"' } : stateColumn;
-      const all = [...sources.flatMap((s) => matchingFields(recent.of(s), word)), ...[...words, ...(past ? pastWords : [])].filter(starts), ...(hasState && starts(stateColumn) ? [state] : [])];
+      const hasLabel = past && sources.some((s) => s !== 'devices' && s !== 'twins');
+      // PostgreSQL's dialect lists the bounds of the period among the table's columns.
+      const ofLabel = format().dialect ? [stateColumn].filter(starts).map((s) => ({ ...s, text: `"${s.text}"` })) : [stateColumn, ...periodColumns].filter(starts);
+      const all = [...sources.flatMap((s) => matchingFields(recent.of(s), word)), ...[...words, ...(past ? pastWords : [])].filter(starts), ...(hasLabel ? ofLabel : [])];
       return [...new Map(all.map((s) => [s.text, s])).values()];
     },
-
-    /** The fields of each source, as buttons. @param {(text: string) => void} insert */
-    list: (insert) => sources.map((name) => {
-      const source = recent.of(name);
-      if (!source) return null;
-      const more = source.fields.length - LISTED;
-      const buttons = (/** @type {import('./pipeline-recent.js').Field[]} */ all) => h('ul', {}, all.slice(0, LISTED).map((f) => h('li', { key: f.name },
-        h('button', { type: 'button', title: 'Insert this field at the cursor', click: () => insert(f.name) }, h('span', { class: 'm' }, f.name), ' ', h('small', {}, typeOf(f))))));
-      return h('div', { key: name, class: 'fields', role: 'group', 'aria-label': `Fields of ${name}` },
-        h('small', {}, format().dialect ? `Columns of ${name}` : source.records ? `Fields in ${counted(source.records, 'recent record')} of ${name}` : `There are no recent records in ${name}, so its fields are unknown.`),
-        buttons(source.fields),
-        more > 0 && h('small', {}, `${source.truncated ? 'At least ' : ''}${count(more)} more ${more === 1 ? 'field is' : 'fields are'} not listed. Start typing a name to get suggestions.`),
-        source.builtins.length > 0 && h('details', {}, h('summary', {}, 'Built-in fields'), buttons(source.builtins)),
-        name === 'devices' && !format().dialect && h('details', {}, h('summary', {}, 'Tags and twin fields'), h('ul', {}, twinSections.map((text) => h('li', { key: text },
-          h('button', { type: 'button', class: 'm', title: 'Insert this prefix, then type the name of the field', click: () => insert(text) }, text))))));
-    }),
   };
 }

@@ -30,6 +30,8 @@ import { formatFor } from './result-numbers.js';
  * @property {(value: number) => string} [format] writes a value in the tooltip
  * @property {boolean} [columns] the lines of the left axis are drawn as columns
  * @property {{ min?: number, max?: number, format: (value: number) => string }} [right] the axis of the lines with `right`
+ * @property {string[]} [names] of the periods of `all`, for the tooltip
+ * @property {(most: number) => { at: number, label: string }[]} [ticks] replaces the labels of the time axis
  * @property {() => HTMLElement[]} [legend] replaces the legend's items
  * @property {import('../api').DoubtfulPeriod[]} [doubts] the periods to mark
  */
@@ -164,7 +166,8 @@ export function resultChart({ signal, zoom }) {
     const secondLabels = second.ticks.map(formatFor(second.ticks, 6));
     right = RIGHT + 7 * Math.max(0, ...secondLabels.map((text) => text.length));
     left = 16 + 7 * Math.max(3, ...labels.map((text) => text.length));
-    const floor = height - BOTTOM;
+    const floor = height - BOTTOM,
+      most = Math.max(2, Math.floor((width - left) / 84));
     return s(
       'svg',
       {
@@ -183,13 +186,11 @@ export function resultChart({ signal, zoom }) {
         second.ticks.map((v, i) =>
           s('text', { x: width - right + 8, y: y(v, true) + 4 }, secondLabels[i]),
         ),
-        timeTicks(p.from, p.to, Math.max(2, Math.floor((width - left) / 84))).map(
-          ({ at, label }) => [
-            s('line', { class: 'tick', x1: x(at), x2: x(at), y1: floor, y2: floor + 5 }),
-            x(at) + 3.5 * label.length < width &&
-              s('text', { x: x(at), y: floor + 19, 'text-anchor': 'middle' }, label),
-          ],
-        ),
+        (p.ticks?.(most) ?? timeTicks(p.from, p.to, most)).map(({ at, label }) => [
+          s('line', { class: 'tick', x1: x(at), x2: x(at), y1: floor, y2: floor + 5 }),
+          x(at) + 3.5 * label.length < width &&
+            s('text', { x: x(at), y: floor + 19, 'text-anchor': 'middle' }, label),
+        ]),
         s('line', { class: 'tick', x1: left, x2: width - right, y1: floor, y2: floor }),
       ),
       s('path', {
@@ -256,7 +257,8 @@ export function resultChart({ signal, zoom }) {
         },
       });
     }
-    const all = p.all[nearest(p.all)];
+    const place = nearest(p.all),
+      all = p.all[place];
     if (!all || isNaN(cursor)) return null;
     const found = p.lines
       .flatMap((l) =>
@@ -288,7 +290,7 @@ export function resultChart({ signal, zoom }) {
         h(
           'p',
           {},
-          h('b', {}, start === end ? start : `${start} – ${end}`),
+          h('b', {}, p.names?.[place] ?? (start === end ? start : `${start} – ${end}`)),
           all.count > 0 && h('span', {}, counted(all.count, 'row')),
         ),
         found.map(({ l, v }) =>

@@ -4,6 +4,7 @@ import { now } from '../base/api.js';
 import { PAST_TIMES, pastTime, wall, zoneName } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { NONE, fixed, isNumber, presets, statistics } from './result-choice.js';
+import { neighbours } from './result-steps.js';
 
 /** @typedef {import('./result-choice.js').Choice} Choice */
 /** @typedef {import('./result-choice.js').Column} Column */
@@ -139,7 +140,8 @@ export function rangeForm({ from, to }, change) {
     const range = typedRange(e.currentTarget);
     if (range) change(fixed(range.from, range.to));
   }
-  const size = to - from;
+  const size = to - from,
+    [earlier, later] = neighbours({ from, to });
   /** @param {string} text @param {number} start @param {number} end */
   const move = (text, start, end) =>
     h('button', { type: 'button', click: () => change(fixed(start, end)) }, text);
@@ -151,8 +153,8 @@ export function rangeForm({ from, to }, change) {
     h(
       'span',
       { class: 'end' },
-      move('Earlier', from - size, from),
-      move('Later', to, to + size),
+      move('Earlier', earlier, from),
+      move('Later', to, later),
       move('Zoom out', from - size / 2, to + size / 2),
     ),
   );

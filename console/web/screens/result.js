@@ -38,6 +38,9 @@ const valueOf = {
   sum: (p) => p.sum,
 };
 
+/** Returns the column by which an export selects the chart's rows. An export finds the ends of windows itself. @param {Answer} answer */
+const exportedTime = ({ series, choice }) => (series.byWindow ? NONE : choice.time);
+
 /**
  * @param {HTMLElement} page
  * @param {import('../base/address.js').Place} place
@@ -113,7 +116,7 @@ export async function open(page, place, signal) {
     const newest = !telemetry && !choice.allVersions;
     const exported =
       answer?.series.count && !stale
-        ? { ...exportOf(answer.range, answer.choice.time), newest: String(newest) }
+        ? { ...exportOf(answer.range, exportedTime(answer)), newest: String(newest) }
         : null;
     return [
       h(
@@ -222,7 +225,7 @@ export async function open(page, place, signal) {
               operand(name),
               '--format',
               'csv',
-              ...Object.entries(exportOf(answer.range, answer.choice.time)).flatMap(
+              ...Object.entries(exportOf(answer.range, exportedTime(answer))).flatMap(
                 ([flag, value]) => [`--${flag}`, value],
               ),
               ...(newest ? ['--newest'] : []),

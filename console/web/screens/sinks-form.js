@@ -9,7 +9,7 @@ import { manual, problem, said } from '../base/parts.js';
 import { view } from '../base/state.js';
 import { saverOf } from './resource-edit.js';
 import { formField } from './shared-field.js';
-import { showSecret } from './shared-secret.js';
+import { showSecret } from './users-secret.js';
 import { settings, switches } from './sinks-settings.js';
 import { kinds } from './sinks-state.js';
 

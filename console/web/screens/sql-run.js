@@ -4,7 +4,7 @@
 // failed is never repeated automatically, because a query can be expensive.
 
 import { Failure, request } from '../base/api.js';
-import { FRAMES, readFrames, saveFrames } from './shared-frames.js';
+import { FRAMES, readFrames, saveFrames } from './sql-frames.js';
 
 /** @typedef {import('../api').SqlRequest} Request */
 /** @typedef {Record<string, unknown>} Row */

@@ -23,6 +23,7 @@ import { rangeControls, rangeFields, typedRange, versionsControl } from './resul
 import { addToDashboard } from './shared-dashboard.js';
 import { repeat } from './shared-repeat.js';
 import { loadExamples } from './sql-examples.js';
+import { fieldList } from './sql-fields.js';
 import { historyLine } from './sql-history.js';
 import { importList } from './sql-imports.js';
 import { pipelineFor } from './sql-pipeline.js';
@@ -155,7 +156,7 @@ export function open(page, place, signal) {
         'section',
         { class: 'sheet', 'aria-label': 'Editor' },
         examples(),
-        h('div', { class: 'body editing' }, text.node, h('div', {}, known.list(text.insert))),
+        h('div', { class: 'body editing' }, text.node, h('div', {}, fieldList(known, text.insert))),
         controls(),
         error ? problem(error) : null,
         damaged &&

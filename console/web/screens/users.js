@@ -7,7 +7,7 @@ import { user as me } from '../base/rights.js';
 import { view } from '../base/state.js';
 import { formField } from './shared-field.js';
 import { repeat } from './shared-repeat.js';
-import { showSecret } from './shared-secret.js';
+import { showSecret } from './users-secret.js';
 import { sessionsSheet } from './users-sessions.js';
 
 /** @typedef {import('../api').User} User */

@@ -190,3 +190,70 @@ test('times follow a zone across the changes of its clocks', async () => {
     '',
   ]);
 });
+
+test('a year has its twelve months, which are named by their starts', async (t) => {
+  const hub = await own(t);
+  const year = new Date().getUTCFullYear() - 2;
+  const readings = Array.from({ length: 13 }, (_, month) => ({
+    deviceId: 'meter',
+    time: new Date(Date.UTC(year, month - 1, 15)),
+    body: { kWh: 100 + month },
+  }));
+  await hub.call('PUT', 'devices/meter', {});
+  await hub.call('POST', 'history/import', { name: 'old.csv', readings });
+  const measured = (title, kind, window) => ({
+    title,
+    kind,
+    by: 'measured',
+    sql: `SELECT System.Timestamp() AS time, SUM(kWh) AS kWh FROM devices GROUP BY TumblingWindow(${window})`,
+  });
+  await hub.call('PUT', 'dashboards/year', {
+    timeZone: 'Europe/Berlin',
+    panels: [
+      measured('Columns', 'columns', 'second, @bucket'),
+      measured('Months', 'table', 'month, 1'),
+      measured('Days', 'table', 'day, 1'),
+      measured('Years', 'bar', 'year, 1'),
+    ],
+  });
+
+  const range = { from: `${year - 1}-12-31T23:00:00Z`, to: `${year}-12-31T23:00:00Z` };
+  const page = await visit(`#/dashboards/year?${new URLSearchParams(range)}`, {}, hub);
+  await tile(page, 'Months').getByText(`Jan ${year}`, { exact: true }).waitFor();
+  await tile(page, 'Days').getByText(`15 Jan ${year}`, { exact: true }).waitFor();
+  await tile(page, 'Years').getByText(`${year}`, { exact: true }).waitFor();
+  await tile(page, 'Columns').locator('svg').getByText(`Jan ${year}`).waitFor();
+  await tile(page, 'Columns')
+    .getByRole('group', { name: /^Chart/ })
+    .press('End');
+  equal(await tile(page, 'Columns').getByRole('status').textContent(), `Dec ${year}kWh112`);
+
+  const [from, to] = [page.getByLabel(/^From/), page.getByLabel('To', { exact: true })];
+  for (const [start, end, step, ...want] of [
+    ['2024-01-01', '2025-01-01', 'Earlier', '2023-01-01', '2024-01-01'],
+    ['2024-12-01', '2025-01-01', 'Earlier', '2024-11-01', '2024-12-01'],
+    ['2024-10-26', '2024-10-27', 'Later', '2024-10-27', '2024-10-28'], // has 25 hours
+  ]) {
+    await from.fill(start);
+    await to.fill(end);
+    await button(page, 'Show').click();
+    await eventually(async () => equal(await from.inputValue(), `${start}T00:00:00`));
+    await button(page, step).click();
+    await eventually(async () =>
+      deepEqual(
+        [await from.inputValue(), await to.inputValue()],
+        want.map((date) => `${date}T00:00:00`),
+      ),
+    );
+  }
+});
+
+test('the builder lists the rows of a topic by their periods, but keeps a stored query', async () => {
+  const [fresh, stored] = await inPage(async (load) => {
+    const { newForm, queryOf } = await load('screens/dashboard-query.js');
+    const form = newForm({ source: 'topic', topic: 'monthly', aggregate: 'none' });
+    return [{ ...form, byWindow: true }, form].map((f) => queryOf('table', f).sql);
+  });
+  match(fresh, /ORDER BY System.Timestamp\(\) DESC$/);
+  match(stored, /ORDER BY EventEnqueuedUtcTime DESC$/);
+});

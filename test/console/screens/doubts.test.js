@@ -94,6 +94,7 @@ test('charts mark outdated windows until a repair has computed them', async (t) 
   await page.getByRole('textbox', { name: 'Query' }).press('Control+End');
   await page.keyboard.type(' WHERE $st');
   await page.getByRole('option', { name: /^\$state/ }).waitFor();
+  await page.getByRole('option', { name: /^\$start/ }).waitFor();
 
   await go(page, '#/pipelines/pricing');
   const repairs = region(page, 'Repairs');
