@@ -32,7 +32,8 @@ func newSQLCmd(a *cli.App) *cobra.Command {
 			"Give the query as an argument, in a file with --file, or on standard input with --file -. Press Ctrl-C to stop the query on the node. " +
 			"The node stops a query at the time limit in its setting history.query_timeout, which is 10 minutes by default.\n\n" +
 			"With --by measured, the range, the order of the rows and the windows go by the time of measurement, which is the column $time.\n\n" +
-			"A topic with the rows of windows is read as a table: only the newest version of each row counts, and the range and $time go by the window's time. " +
+			"A topic with the rows of windows is read as a table: only the newest version of each row counts. A row stands for the period from $start to $end, " +
+			"and the range has the rows that end after --from, and at or before --to. " +
 			"To select those rows by when they were written, use --by arrival.\n\n" +
 			"Without --from, the range is one day, or longer if WHERE compares EventEnqueuedUtcTime or $time with a constant. " +
 			"The command prints the range to standard error, with a warning if the history does not cover all of it.\n\n" +
