@@ -1,6 +1,7 @@
 package keyed
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -65,6 +66,9 @@ type Held struct {
 
 	from, to windows.Tick // see Limit
 	lo, hi   windows.Tick // the slice that was used last
+
+	// applied is the group of the last call of Apply, unless the watermark has moved since.
+	applied *rowstore.Entry[heldGroup]
 }
 
 // heldGroup is the state of one key. Its timer is the last instant of its current slice.
@@ -154,14 +158,16 @@ func (h *Held) Limit(from, to windows.Tick) { h.from, h.to = from, to }
 
 // Apply is Add for a caller that orders the rows itself, which saves the reorder buffer. The rows of each key must be
 // in order, and the watermark must be in the row's slice. Keys do not affect each other within a slice, so their rows
-// can come one key after the other.
+// can come one key after the other. The stage must have no scratch space.
 func (h *Held) Apply(side int, row *stage.Row) error {
 	h.reportRefused(side, row)
 
-	h.side = side
-	if err := h.add(row); err != nil {
-		return err
+	if h.applied == nil || !bytes.Equal(h.applied.Key(), row.Key) {
+		h.applied = h.groupOf(row)
 	}
+
+	h.side = side
+	h.addTo(&h.applied.Value, row)
 	return h.keys.Err()
 }
 
@@ -178,6 +184,12 @@ func (h *Held) beginSlice(e *rowstore.Entry[heldGroup], t windows.Tick) {
 }
 
 func (h *Held) add(row *stage.Row) error {
+	h.addTo(&h.groupOf(row).Value, row)
+	return nil
+}
+
+// groupOf finds or makes the group of a row.
+func (h *Held) groupOf(row *stage.Row) *rowstore.Entry[heldGroup] {
 	e, created := h.keys.Open(row.Key)
 	g := &e.Value
 	if created {
@@ -189,6 +201,10 @@ func (h *Held) add(row *stage.Row) error {
 		}
 		h.beginSlice(e, row.Time)
 	}
+	return e
+}
+
+func (h *Held) addTo(g *heldGroup, row *stage.Row) {
 	g.last, g.floats = row.Time, row.KeyFloats
 	if h.side != Early {
 		g.records++
@@ -203,7 +219,6 @@ func (h *Held) add(row *stage.Row) error {
 			h.read(p, g, &g.series[i], row)
 		}
 	}
-	return nil
 }
 
 // validFor returns for how long a reading is valid in the group's current slice, up to a time.
@@ -259,6 +274,7 @@ func (h *Held) emitWindow(totals *windows.Result) error {
 
 // Advance implements stage.Stage.
 func (h *Held) Advance(watermark windows.Tick) error {
+	h.applied = nil
 	if err := h.driver.Advance(watermark); err != nil {
 		return err
 	}

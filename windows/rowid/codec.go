@@ -5,7 +5,6 @@ import (
 	"encoding/base64"
 	"errors"
 	"strconv"
-	"strings"
 
 	"github.com/gemello/gemello/windows"
 )
@@ -121,7 +120,8 @@ func (l *Label) Parse(header, recordKey []byte) error {
 	default:
 		l.Group = windows.AppendStringTuple(l.Group, string(recordKey))
 	}
-	if r.failed || err != nil || l.Start > l.End || strings.Trim(string(l.Plain), hexDigits) != "" {
+	isMalformed := r.failed || err != nil
+	if isMalformed || l.Start > l.End || !l.Plain.isValid() {
 		return ErrLabel
 	}
 	return nil
@@ -135,7 +135,16 @@ type fieldReader struct {
 
 func (r *fieldReader) next() (field []byte) {
 	r.failed = r.failed || !r.more
-	field, r.rest, r.more = bytes.Cut(r.rest, []byte{separator})
+
+	// The fields are a few bytes long, for which a loop is faster than a search.
+	for i, c := range r.rest {
+		if c == separator {
+			field, r.rest = r.rest[:i], r.rest[i+1:]
+			return field
+		}
+	}
+
+	field, r.rest, r.more = r.rest, nil, false
 	return field
 }
 
@@ -144,6 +153,11 @@ func (r *fieldReader) number(bits int) uint64 {
 	if len(field) == 0 {
 		return 0
 	}
+	if n, ok := parseShort(field); ok {
+		r.failed = r.failed || n>>bits != 0
+		return n
+	}
+
 	n, err := strconv.ParseUint(string(field), base, bits)
 	r.failed = r.failed || err != nil
 	return n
@@ -156,10 +170,35 @@ func (r *fieldReader) time() windows.Tick {
 	if exact {
 		unit = 1
 	}
-	n, err := strconv.ParseInt(string(field), base, 64)
+
+	n, ok := parseShort(field)
 	count := windows.Tick(n)
-	r.failed = r.failed || err != nil || count > limit/unit || count < -limit/unit
+	if !ok {
+		signed, err := strconv.ParseInt(string(field), base, 64)
+		count, ok = windows.Tick(signed), err == nil
+	}
+
+	isInRange := -limit/unit <= count && count <= limit/unit
+	r.failed = r.failed || !ok || !isInRange
 	return count * unit
+}
+
+// parseShort reads the numbers that [Label.Append] usually writes, which cannot overflow. Every reader of a table
+// parses each label, and strconv takes three times as long.
+func parseShort(field []byte) (n uint64, ok bool) {
+	const maxDigits = 12
+
+	for _, c := range field {
+		switch {
+		case '0' <= c && c <= '9':
+			n = n*base + uint64(c-'0')
+		case 'a' <= c && c <= 'z':
+			n = n*base + uint64(c-'a') + 10
+		default:
+			return 0, false
+		}
+	}
+	return n, len(field) > 0 && len(field) <= maxDigits
 }
 
 // IsRepaired returns [Label.Repaired] of a header, which may be nil. It reads only the flags.

@@ -87,6 +87,15 @@ type Members string
 
 const hexDigits = "0123456789abcdef"
 
+func (m Members) isValid() bool {
+	for i := range len(m) {
+		if strings.IndexByte(hexDigits, m[i]) < 0 {
+			return false
+		}
+	}
+	return true
+}
+
 // Has reports whether a position is in the set.
 func (m Members) Has(position int) bool {
 	return position/4 < len(m) && strings.IndexByte(hexDigits, m[position/4])&(1<<(position%4)) != 0

@@ -25,6 +25,7 @@ var errBufferFull = errors.New("the buffer of rows is full")
 type copyState struct {
 	last      time.Time // when a copy last reached the end; zero if the next copy is due at once
 	polled    time.Time // when the ends of the topic were last looked at
+	waiting   int64     // offsets at that look
 	rowBytes  int64     // the average memory of an offset
 	firstPart int       // the partition with which the next copy begins
 	// The topic's retention, or 0 if it has none. retainedBytes applies to each partition.
@@ -64,6 +65,10 @@ func (s *session) copyIsDue(ctx context.Context) (bool, error) {
 	}
 	total, most := s.lag(next, ends)
 	s.metrics.lag.WithLabelValues(s.source).Set(float64(total))
+	if s.mirror { // its records are safe in the log
+		return c.mirrorIsDue(total, s.roundOffsets()), nil
+	}
+
 	threatened := c.retainedBytes > 0 && most*cmp.Or(c.rowBytes, firstRowBytes) >= c.retainedBytes/4
 	return total >= s.roundOffsets() || threatened, nil
 }

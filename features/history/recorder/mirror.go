@@ -48,6 +48,17 @@ func (s *session) resume(ctx context.Context, view *logsource.View, m *manifest.
 	return resumed, nil
 }
 
+// mirrorIsDue reports whether a mirror with some waiting offsets should be copied before its interval has passed.
+// Queries read the waiting rows slowly, so even a few thousand are worth a file. But a copy in the middle of a repair
+// would cut a day in two, and take the CPU from the repair, so the mirror waits for a pause unless it is far behind.
+func (c *copyState) mirrorIsDue(waiting, round int64) bool {
+	const worthAFile, farBehind = 4096, 8
+
+	hasPaused := waiting == c.waiting
+	c.waiting = waiting
+	return (hasPaused && waiting >= worthAFile) || waiting >= farBehind*round
+}
+
 func hasDamage(m *manifest.Manifest) bool {
 	return slices.ContainsFunc(m.Files, func(f manifest.File) bool { return f.Damaged })
 }

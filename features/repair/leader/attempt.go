@@ -270,8 +270,9 @@ func (a *attempt) add(ctx context.Context, c recompute.Change) error {
 
 	// The key selects the partition, as for live rows.
 	row := eventlog.Record{Topic: c.Topic, Partition: -1, Key: slices.Clone(c.Key), Value: slices.Clone(c.Value)}
-	for _, h := range c.Headers {
-		row.Headers = append(row.Headers, eventlog.Header{Key: h.Key, Value: slices.Clone(h.Value)})
+	row.Headers = make([]eventlog.Header, len(c.Headers))
+	for i, h := range c.Headers {
+		row.Headers[i] = eventlog.Header{Key: h.Key, Value: slices.Clone(h.Value)}
 	}
 	a.rows = append(a.rows, row)
 	a.bytes += eventlog.RecordBytes(&row)

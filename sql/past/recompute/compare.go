@@ -86,6 +86,7 @@ func (p *pair) isKeptBy(o *obstacle) bool {
 func (r *repair) compareAll() error {
 	var identity []byte
 	var current pair
+	var room [3]row // the pair holds at most two
 	err := r.sorter.Drain(func(key []byte, fields [][]byte) error {
 		if !bytes.Equal(key, identity) {
 			if err := r.compare(&current); err != nil {
@@ -95,7 +96,12 @@ func (r *repair) compareAll() error {
 			current = pair{topic: r.topics[binary.BigEndian.Uint16(key)]}
 		}
 
-		w, err := decodeRow(fields)
+		w := &room[0]
+		for i := 1; w == current.computed || w == current.written; i++ {
+			w = &room[i]
+		}
+
+		err := w.decode(fields)
 		current.add(w)
 		return err
 	})
@@ -232,13 +238,17 @@ func (r *repair) write(effect Effect, t *topic, w, replaced *row) error {
 		r.outcome.Incomplete++
 	}
 
-	headers := []logrecord.Header{
-		{Key: kindHeader, Value: []byte(kind)},
-		{Key: revisionHeader, Value: strconv.AppendInt(nil, revision, 10)},
-		{Key: rowid.Header, Value: label.Append(nil, w.key)},
-	}
+	r.numbers = strconv.AppendInt(append(r.numbers[:0], kind...), revision, 10)
+	r.header = label.Append(r.header[:0], w.key)
+	headers := append(r.headers[:0],
+		logrecord.Header{Key: kindHeader, Value: r.numbers[:len(kind)]},
+		logrecord.Header{Key: revisionHeader, Value: r.numbers[len(kind):]},
+		logrecord.Header{Key: rowid.Header, Value: r.header},
+	)
 	if label.Incomplete {
 		headers = append(headers, logrecord.Header{Key: device.HeaderIncomplete, Value: []byte("true")})
 	}
+	r.headers = headers
+
 	return r.emit(Change{Effect: effect, Topic: t.name, Key: w.key, Value: w.body, End: label.End, Headers: headers})
 }

@@ -8,6 +8,8 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
+	"github.com/gemello/gemello/sql/logrecord"
 	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/doubts"
@@ -51,6 +53,8 @@ type repair struct {
 	// Buffers.
 	key, body, header, identity, numbers []byte
 	group                                []windows.Value
+	members                              jsontext.MemberReader
+	headers                              []logrecord.Header
 }
 
 // topic is a result topic of the pipeline.

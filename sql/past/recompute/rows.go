@@ -51,15 +51,18 @@ func (r *repair) sort(t *topic, w *row) error {
 	return r.sorter.Add(w.label.End, r.identity, r.header, w.key, w.body, r.numbers)
 }
 
-// decodeRow copies the fields that sort has written.
-func decodeRow(fields [][]byte) (*row, error) {
-	w := &row{key: slices.Clone(fields[1]), body: slices.Clone(fields[2])}
-	if numbers := fields[3]; len(numbers) > 0 {
-		w.written = true
+// decode copies the fields that sort has written, and reuses the row's memory.
+func (w *row) decode(fields [][]byte) error {
+	w.key, w.body = append(w.key[:0], fields[1]...), append(w.body[:0], fields[2]...)
+
+	numbers := fields[3]
+	w.written, w.arrival, w.revision = len(numbers) > 0, 0, 0
+	if w.written {
 		w.arrival = int64(binary.BigEndian.Uint64(numbers))
 		w.revision = int64(binary.BigEndian.Uint64(numbers[8:]))
 	}
-	return w, w.label.Parse(fields[0], w.key)
+
+	return w.label.Parse(fields[0], w.key)
 }
 
 // addComputed takes the row of an output that env shows.

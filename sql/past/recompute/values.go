@@ -82,20 +82,32 @@ func (r *repair) eachNumber(t *topic, w *row, visit func(*Total, float64)) {
 		return
 	}
 
-	for position, m := range membersOf(w.body) {
-		n, err := strconv.ParseFloat(string(m.value), 64)
-		if err != nil || w.label.Plain.Has(position) {
-			continue
+	position := -1
+	_ = r.members.Read(w.body, func(name, value, _ []byte) { // a malformed body loses its remaining members
+		position++
+		if isNumber := value[0] == '-' || (value[0] >= '0' && value[0] <= '9'); !isNumber || w.label.Plain.Has(position) {
+			return
 		}
 
-		totals := &r.outcome.Totals
-		at := slices.IndexFunc(*totals, func(total Total) bool { return total.Topic == t.name && total.Column == m.name })
-		if at < 0 && len(*totals) < maxTotals {
-			at = len(*totals)
-			*totals = append(*totals, Total{Topic: t.name, Column: m.name})
+		n, err := strconv.ParseFloat(string(value), 64)
+		if total := r.totalOf(t, name); err == nil && total != nil {
+			visit(total, n)
 		}
-		if at >= 0 {
-			visit(&(*totals)[at], n)
+	})
+}
+
+// totalOf returns the total of a column, or nil if there are too many.
+func (r *repair) totalOf(t *topic, column []byte) *Total {
+	totals := &r.outcome.Totals
+	for i := range *totals {
+		if total := &(*totals)[i]; total.Column == string(column) && total.Topic == t.name {
+			return total
 		}
 	}
+	if len(*totals) >= maxTotals {
+		return nil
+	}
+
+	*totals = append(*totals, Total{Topic: t.name, Column: string(column)})
+	return &(*totals)[len(*totals)-1]
 }
