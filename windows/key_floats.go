@@ -102,9 +102,14 @@ func WholeAsBigint(v Value) Value {
 // AddFloats is Add, or AddFor if timeline is not nil, for a key that has floats without a fraction.
 func (o *Operator) AddFloats(timeline []byte, pos int64, ts Tick, key []byte, floats KeyFloats, args []Value) Outcome {
 	o.floats = uint64(floats.bits) << countBits
-	defer func() { o.floats = 0 }()
+
+	var out Outcome
 	if timeline != nil {
-		return o.AddFor(timeline, pos, ts, key, args)
+		out = o.AddFor(timeline, pos, ts, key, args)
+	} else {
+		out = o.Add(pos, ts, key, args)
 	}
-	return o.Add(pos, ts, key, args)
+
+	o.floats = 0
+	return out
 }

@@ -32,7 +32,10 @@ func (l *Label) flags() [len(flagLetters)]*bool {
 
 // Append appends the value of the Header for a record with the given key.
 func (l *Label) Append(dst, recordKey []byte) []byte {
-	dst = l.AppendWindow(dst)
+	return l.appendGroup(l.AppendWindow(dst), recordKey)
+}
+
+func (l *Label) appendGroup(dst, recordKey []byte) []byte {
 	if l.Loose || KeyIsGroup(recordKey, l.Group) {
 		return dst
 	}
@@ -111,17 +114,24 @@ func (l *Label) Parse(header, recordKey []byte) error {
 	if plain := r.next(); string(plain) != string(l.Plain) {
 		l.Plain = Members(plain)
 	}
-	var err error
+	if r.failed || l.Start > l.End || !l.Plain.isValid() {
+		return ErrLabel
+	}
+	return l.parseGroup(r.rest, r.more, recordKey)
+}
+
+// parseGroup sets the group from the last field of a header, or else from the record's key.
+func (l *Label) parseGroup(field []byte, hasField bool, recordKey []byte) (err error) {
 	l.Group = l.Group[:0]
 	switch {
 	case l.Loose:
-	case r.more:
-		l.Group, err = base64.RawURLEncoding.AppendDecode(l.Group, r.rest)
+	case hasField:
+		l.Group, err = base64.RawURLEncoding.AppendDecode(l.Group, field)
 	default:
 		l.Group = windows.AppendStringTuple(l.Group, string(recordKey))
 	}
-	isMalformed := r.failed || err != nil
-	if isMalformed || l.Start > l.End || !l.Plain.isValid() {
+
+	if err != nil {
 		return ErrLabel
 	}
 	return nil

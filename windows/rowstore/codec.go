@@ -150,16 +150,15 @@ func DecodeValue(b []byte) (v windows.Value, rest []byte, err error) {
 	return v, rest, err
 }
 
-// DecodeAll appends the values that calls of [AppendValue] have written to b. Texts alias b.
-func DecodeAll(dst []windows.Value, b []byte) ([]windows.Value, error) {
+// DecodeInto decodes what calls of [AppendValue] have written to b, into some places of values. Texts alias b.
+func DecodeInto(values []windows.Value, places []int, b []byte) error {
 	d := decoder{b: b}
-	for d.at < len(d.b) {
-		dst = append(dst, windows.Value{})
-		d.value(&dst[len(dst)-1], 0)
+	for _, i := range places {
+		d.value(&values[i], 0)
 	}
 
 	_, err := d.rest()
-	return dst, err
+	return err
 }
 
 func appendText(dst []byte, s string) []byte {

@@ -101,7 +101,7 @@ func (r *repair) compareAll() error {
 			w = &room[i]
 		}
 
-		err := w.decode(fields)
+		err := w.decode(fields, &r.decoded)
 		current.add(w)
 		return err
 	})
@@ -239,7 +239,7 @@ func (r *repair) write(effect Effect, t *topic, w, replaced *row) error {
 	}
 
 	r.numbers = strconv.AppendInt(append(r.numbers[:0], kind...), revision, 10)
-	r.header = label.Append(r.header[:0], w.key)
+	r.header = r.emitted.Append(r.header[:0], &label, w.key)
 	headers := append(r.headers[:0],
 		logrecord.Header{Key: kindHeader, Value: r.numbers[:len(kind)]},
 		logrecord.Header{Key: revisionHeader, Value: r.numbers[len(kind):]},

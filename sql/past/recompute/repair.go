@@ -53,6 +53,7 @@ type repair struct {
 	// Buffers.
 	key, body, header, identity, numbers []byte
 	group                                []windows.Value
+	sorted, decoded, emitted             rowid.Coder
 	members                              jsontext.MemberReader
 	headers                              []logrecord.Header
 }

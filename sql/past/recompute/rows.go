@@ -42,7 +42,7 @@ func writtenRow(record *history.Row, label *rowid.Label) row {
 // sort adds a row to the sorter. The key of the entry is the topic's number and the identity.
 func (r *repair) sort(t *topic, w *row) error {
 	r.identity = w.label.AppendIdentity(binary.BigEndian.AppendUint16(r.identity[:0], uint16(t.number)))
-	r.header = w.label.Append(r.header[:0], w.key)
+	r.header = r.sorted.Append(r.header[:0], &w.label, w.key)
 
 	r.numbers = r.numbers[:0]
 	if w.written {
@@ -52,7 +52,7 @@ func (r *repair) sort(t *topic, w *row) error {
 }
 
 // decode copies the fields that sort has written, and reuses the row's memory.
-func (w *row) decode(fields [][]byte) error {
+func (w *row) decode(fields [][]byte, labels *rowid.Coder) error {
 	w.key, w.body = append(w.key[:0], fields[1]...), append(w.body[:0], fields[2]...)
 
 	numbers := fields[3]
@@ -62,7 +62,7 @@ func (w *row) decode(fields [][]byte) error {
 		w.revision = int64(binary.BigEndian.Uint64(numbers[8:]))
 	}
 
-	return w.label.Parse(fields[0], w.key)
+	return labels.Parse(&w.label, fields[0], w.key)
 }
 
 // addComputed takes the row of an output that env shows.

@@ -34,6 +34,8 @@ type Record struct {
 	Label      rowid.Label // undefined unless Labeled
 	Revision   uint32      // from GRACE
 	Incomplete bool
+
+	coder rowid.Coder
 }
 
 type header = struct {
@@ -74,7 +76,7 @@ func (r *Record) ReadProperties(object []byte) {
 
 func (r *Record) read(valueOf func(name string) []byte) {
 	label := valueOf(rowid.Header)
-	r.Labeled = label != nil && r.Label.Parse(label, r.Key) == nil
+	r.Labeled = label != nil && r.coder.Parse(&r.Label, label, r.Key) == nil
 	if r.Labeled {
 		r.Revision, r.Incomplete = r.Label.Revision, r.Label.Incomplete
 		return
