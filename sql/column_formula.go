@@ -74,6 +74,7 @@ type Origin uint8
 // The origins of a [Term].
 const (
 	FromSender Origin = iota + 1
+	FromState         // of a row's window
 	FromTwin          // the sender's twin, or its tags at the time of measurement
 	FromArrival
 	FromMeasured
@@ -228,6 +229,8 @@ func termOf(f *field) (t Term) {
 		if isTwin(f.path) {
 			return Term{Origin: FromTwin, Twin: twinPathOf(f.path)}
 		}
+	case builtinState:
+		t.Origin = FromState
 	case builtinStart:
 		t.Origin = FromStart
 	case builtinEnd:

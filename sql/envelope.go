@@ -48,7 +48,7 @@ type Envelope struct {
 	Measured windows.Tick
 	// WindowEnd is the time in the label of a window's row, or 0. Only pipelines use it.
 	WindowEnd windows.Tick
-	// State is the column $state of a window's row, or "". If it is set, Period has the row's $start and $end.
+	// State is the column $state of a window's row, or "". Period has its $start and $end, or is zero.
 	// Only queries over the past use the two.
 	State  string
 	Period windows.Span
@@ -185,11 +185,11 @@ func (e *Envelope) column(b builtin) windows.Value {
 	case builtinState:
 		return textOrNull(e.State)
 	case builtinStart:
-		if e.State != "" {
+		if !e.Period.IsZero() {
 			return windows.DatetimeOf(e.Period.After)
 		}
 	case builtinEnd:
-		if e.State != "" {
+		if !e.Period.IsZero() {
 			return windows.DatetimeOf(e.Period.Until)
 		}
 	case builtinHub:

@@ -140,6 +140,9 @@ func (q *Query) AppendSortKey(dst []byte, env *Env) []byte {
 // SortKeys returns the number of expressions in ORDER BY.
 func (q *Query) SortKeys() int { return len(q.sortKeys) }
 
+// SortsAsText reports whether the i-th of those expressions orders a text by its bytes, even if the text is a time.
+func (q *Query) SortsAsText(i int) bool { return q.sortKeys[i].asText }
+
 // AppendFirstSortKeys is AppendSortKey for the first n of those expressions.
 func (q *Query) AppendFirstSortKeys(dst []byte, env *Env, n int) []byte {
 	env.forget()

@@ -40,12 +40,13 @@ func (q *Query) carriesSender(v *code) bool {
 		return ok && input == senderInput
 	}
 
-	return q.Input.givesSender(input)
+	return q.Input.GivesSender(input)
 }
 
-func (q *Query) givesSender(column int) bool {
+// GivesSender reports whether a column of the query's rows is the sender. See [Query.GroupsByDevice] for the input.
+func (q *Query) GivesSender(column int) bool {
 	if q.Inputs != nil {
-		return q.Inputs[0].Query.givesSender(column)
+		return q.Inputs[0].Query.GivesSender(column)
 	}
 	return !q.outputs[column].star && q.carriesSender(&q.outputs[column].expr.code)
 }

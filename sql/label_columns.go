@@ -46,3 +46,8 @@ func PeriodColumns() []Column {
 func (c *Column) isPeriodBound() bool {
 	return len(c.Path) == 1 && (c.Path[0] == syntax.StartColumn || c.Path[0] == syntax.EndColumn)
 }
+
+// ReadsState reports whether a leaf needs [Envelope.State].
+func (q *Query) ReadsState() bool {
+	return slices.ContainsFunc(q.fields, func(f field) bool { return f.builtin == builtinState })
+}

@@ -37,9 +37,9 @@ func (s *Scanner) ReadMembers(members []windows.Value, e *Envelope) {
 	s.complete(e)
 }
 
-// NeedsBesideTime is [Query.Needs] for a caller that sets Envelope.Measured for every record.
+// NeedsBesideTime is [Query.Needs] for a caller that sets Envelope.Measured and the columns of labels for every record.
 func (q *Query) NeedsBesideTime() Needs {
 	rest := *q
-	rest.fields = slices.DeleteFunc(slices.Clone(q.fields), func(f field) bool { return f.builtin == builtinMeasured })
+	rest.fields = slices.DeleteFunc(slices.Clone(q.fields), func(f field) bool { return f.builtin >= builtinMeasured })
 	return rest.Needs()
 }

@@ -26,6 +26,9 @@ type Periods struct {
 	Paged bool `json:"paged,omitempty"`
 }
 
+// HasEdge reports whether a column in lower case is the start or the end of each row's window.
+func (p *Periods) HasEdge(column string) bool { return p.Starts.Has(column) || p.Ends.Has(column) }
+
 // Names is a list of columns in lower case, with one name on each line. Unlike a slice, it can be compared.
 type Names string
 

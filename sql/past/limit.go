@@ -3,6 +3,7 @@ package past
 import (
 	"bytes"
 	"slices"
+	"strings"
 
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
@@ -54,6 +55,14 @@ func (r *run) lowestKey(p *part) []byte {
 		return nil
 	}
 	by := leaf.ColumnPlan().Order[0]
+	if times := p.timesOfMember(leaf, by.Value); !times.Covers(windows.AllTime()) {
+		first := times.First()
+		if by.Desc {
+			first = times.Last()
+		}
+		return leaf.AppendSortValue(nil, 0, windows.DatetimeOf(first))
+	}
+
 	origin := by.Value.Term.Origin
 	if origin < sql.FromArrival || by.Value.Term.Path != nil {
 		return nil
@@ -63,6 +72,21 @@ func (r *run) lowestKey(p *part) []byte {
 		first = last
 	}
 	return leaf.AppendSortValue(nil, 0, windows.DatetimeOf(first))
+}
+
+// timesOfMember returns the times that the first sort key of a leaf can have in the part, if the key is a column that
+// is an edge of the windows there.
+func (p *part) timesOfMember(leaf *sql.Query, key *sql.Formula) windows.Span {
+	isConverted := key.Loop == sql.LoopConvert && key.To == windows.Datetime
+	if isConverted {
+		key = key.Operands[0]
+	}
+
+	isTime := isConverted || key.Term.Origin >= sql.FromArrival || !leaf.SortsAsText(0)
+	if key.Loop != sql.LoopColumn || len(key.Term.Path) != 1 || !isTime {
+		return windows.AllTime()
+	}
+	return p.info.TimesOf(strings.ToLower(key.Term.Path[0]))
 }
 
 func (r *run) isMeasured(time sql.Origin) bool {

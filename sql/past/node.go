@@ -18,22 +18,27 @@ import (
 // node evaluates the expressions of one plan around the plan's stage, as the node of a pipeline does. It
 // implements stage.Output.
 type node struct {
-	g       *graph
-	q       *sql.Query
-	stage   stage.Stage  // nil: the plan keeps no state
-	held    keyed.Holder // the stage, if it has HOLD
-	inOrder bool         // that stage gets its rows from a [seriesPlan]
-	next    *node        // nil: the rows are those of the result
-	side    int          // of next, or else which root of the query the node is
+	g      *graph
+	q      *sql.Query
+	stage  stage.Stage  // nil: the plan keeps no state
+	series *seriesPlan  // by which the window gets its rows, or nil
+	held   keyed.Holder // the stage, if it has HOLD
+	next   *node        // nil: the rows are those of the result
+	side   int          // of next, or else which root of the query the node is
 
 	env, results *sql.Env // of the current row, and of the current group
 	in, out      stage.Row
 	key          []byte
+	hasKey       bool // in has the key of the current series
 	hasGroups    bool // the stage has emitted a group
 }
 
 func (g *graph) newNode(q *sql.Query, next *node, side int) *node {
-	return &node{g: g, q: q, next: next, side: side, env: g.newEnv(q), results: g.newEnv(q)}
+	n := &node{g: g, q: q, next: next, side: side, env: g.newEnv(q), results: g.newEnv(q)}
+	if i := slices.IndexFunc(g.run.series, func(p *seriesPlan) bool { return p != nil && p.window == q }); i >= 0 {
+		n.series = g.run.series[i]
+	}
+	return n
 }
 
 // open makes the node's stage. The stage has no scratch space, so all of its state counts as memory.
@@ -45,7 +50,6 @@ func (n *node) open() (err error) {
 		if held, ok := n.stage.(keyed.Holder); ok {
 			held.Limit(tickOf(n.g.run.o.From), tickOf(n.g.run.o.To))
 			n.held = held
-			n.inOrder = slices.ContainsFunc(n.g.run.series, func(p *seriesPlan) bool { return p != nil && p.window == q })
 		}
 		return err
 	}
@@ -112,7 +116,11 @@ func (n *node) takeOne(row *stage.Row, id uint64) error {
 		n.out.Origin, n.out.Offset, n.out.ID = row.Origin, row.Offset, id
 		return n.project(env)
 	}
-	in.Key, in.Values = q.AppendKey(in.Key[:0], env), q.AppendArgs(in.Values[:0], env)
+	if !n.hasKey {
+		in.Key, n.hasKey = q.AppendKey(in.Key[:0], env), n.series != nil && n.series.isOneGroup
+	}
+
+	in.Values = q.AppendArgs(in.Values[:0], env)
 	if n.failed(env) {
 		return nil
 	}
@@ -120,7 +128,7 @@ func (n *node) takeOne(row *stage.Row, id uint64) error {
 	if q.Total {
 		in.Time = groupTime
 	}
-	if n.inOrder {
+	if n.series != nil && n.held != nil {
 		return n.held.Apply(n.sideOf(in.Time), in)
 	}
 	return n.stage.Add(n.sideOf(in.Time), in)

@@ -106,7 +106,7 @@ func (r *pageReader) read(b *history.Batch) error {
 	labeled := r.w.part.info.Labels.Labeled > 0
 	r.page.Reset(b.Page)
 	r.page.Measured = r.w.run.o.Measured || r.goesByWindow()
-	r.page.Labeled = labeled
+	r.page.Labeled, r.page.Periods, r.page.State = labeled, r.w.part.info.Periods, r.w.partState
 	for _, l := range r.leaves {
 		if l.series != nil {
 			l.series.page.loaded = false
@@ -236,6 +236,12 @@ func (r *pageReader) addRevealing(l *leaf, rows, single *history.RowSet) error {
 	return nil
 }
 
+// knowsLabel reports whether the query reads the columns of labels, and the page has them without the properties.
+func (r *pageReader) knowsLabel() bool {
+	s := r.w.source
+	return s.labels && r.page.HasPeriods() && (!s.states || r.page.State != "")
+}
+
 // parse processes a row from its payload.
 func (r *pageReader) parse(i int) error {
 	if err := r.page.Row(i, r.w.part.columns, &r.row); err != nil {
@@ -255,9 +261,15 @@ func (r *pageReader) show(i int) (err error) {
 		}
 		r.vectors = append(r.vectors, v)
 	}
-	if err := r.page.Row(i, w.part.columns&r.envelope, &r.row); err != nil {
+
+	columns, knowsLabel := w.part.columns&r.envelope, r.knowsLabel()
+	if w.source.labels && !knowsLabel {
+		columns |= history.Properties
+	}
+	if err := r.page.Row(i, columns, &r.row); err != nil {
 		return err
 	}
+
 	var measured windows.Tick
 	if w.part.columns&history.Properties != 0 { // otherwise, the query does not read $time
 		if measured, err = r.page.MeasuredAt(i); err != nil {
@@ -267,6 +279,14 @@ func (r *pageReader) show(i int) (err error) {
 	if wanted, err := w.enter(&r.row, measured); !wanted {
 		return err
 	}
+	if knowsLabel {
+		w.envelope.State = r.page.State
+		w.envelope.Period, err = r.page.PeriodAt(i)
+		if err != nil {
+			return err
+		}
+	}
+
 	for column, v := range r.vectors {
 		r.members[column] = vectors.Value(v, i)
 	}

@@ -30,7 +30,8 @@ import (
 //     any other leaf gives rows: see [leaf].
 //  3. The goroutine that called Run adopts the runs in the order of the parts. No record of a later part
 //     arrived before that part's MinTime, so this time is the watermark. With TIMESTAMP BY or
-//     Options.Measured, any record can have any time, and the watermark waits for the last part, except as limit.go says.
+//     Options.Measured, any record can have any time, and the watermark waits for the last part, except as
+//     limit.go and orderForSeries say.
 //  4. The entries before the watermark are merged and given to the rest of the tree: see [graph].
 //  5. Rows of the result are emitted at once if they come in order. Otherwise they are sorted too, and
 //     emitted up to the watermark, or at the end if the query has ORDER BY.
@@ -58,6 +59,7 @@ type run struct {
 
 	cutsOff, streams bool          // see limit.go
 	series           []*seriesPlan // by leaf; an element may be nil
+	hasOrderedParts  bool          // see orderForSeries
 	stretchKeys      int           // the result of keysBeforeTime
 
 	topicClock *sql.Query // nil without Options.Measured; see compileTopicClock
@@ -95,6 +97,8 @@ type part struct {
 	imports  history.Imports
 	// No sort key of the part comes before lowest, and none after cutoff is wanted. Both may be nil: see limit.go.
 	lowest, cutoff []byte
+
+	earliest windows.Tick // of the event times, with run.hasOrderedParts
 
 	done          chan struct{} // closed when the following fields are set
 	input, output []*sortedRun
@@ -233,6 +237,7 @@ func (q *Query) runStage(ctx context.Context, options Options, input stageInput,
 	}
 	r.orderParts(parts)
 	r.planSeries()
+	r.orderForSeries(parts)
 	if e := o.explanation; e != nil {
 		defer e.note(r, parts)
 		if !e.analyzes {

@@ -114,6 +114,8 @@ func (r *run) watermarkBefore(next *part) windows.Tick {
 		return ending
 	case r.streams:
 		return timeOf(next.lowest)
+	case r.hasOrderedParts:
+		return r.beforeCells(min(next.earliest, tickOf(r.o.To)))
 	case r.q.timed || r.q.dedups || r.o.Measured:
 		return beginning
 	}

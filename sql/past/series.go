@@ -1,6 +1,7 @@
 package past
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/gemello/gemello/sql"
@@ -29,6 +30,12 @@ type seriesPlan struct {
 	// keyColumns is the number of the leaf's first columns that name a series, or bySender.
 	keyColumns int
 
+	// stored are the columns that a stretch has. The others are the sender, which is the name of the series.
+	stored []int
+
+	// isOneGroup says that the sender is the only key of the window.
+	isOneGroup bool
+
 	dedups bool
 
 	// copiesTie says that all copies of a record have the same event time, because that is one of their keys.
@@ -46,11 +53,45 @@ func (r *run) planSeries() {
 
 	for _, out := range r.q.Outputs {
 		for _, window := range out.Nodes() {
-			if leaf, first := chainBelow(window); leaf != nil {
-				r.series[slices.Index(r.q.leaves, leaf)] = r.seriesFor(window, first, leaf)
+			leaf, first := chainBelow(window)
+			if leaf == nil {
+				continue
+			}
+
+			if plan := r.seriesFor(window, first, leaf); plan != nil {
+				plan.chooseStored(leaf)
+				r.series[slices.Index(r.q.leaves, leaf)] = plan
 			}
 		}
 	}
+}
+
+func (p *seriesPlan) chooseStored(leaf *sql.Query) {
+	for i := range leaf.Columns {
+		if p.keyColumns != bySender || !leaf.GivesSender(i) {
+			p.stored = append(p.stored, i)
+		}
+	}
+}
+
+// orderForSeries sets part.earliest and sorts the parts by it, if the statistics of the files bound all event times.
+// A query by the time of measurement can then finish one cell after the other, and need not keep all rows on disk.
+func (r *run) orderForSeries(parts []*part) {
+	hasOtherTime := func(leaf *sql.Query) bool {
+		return !leaf.FromDevices || (leaf.Timestamp != nil && !leaf.TimedByMeasurement())
+	}
+	r.hasOrderedParts = r.hasSeries() && !r.sortsCopies() && !slices.ContainsFunc(r.q.leaves, hasOtherTime)
+	if !r.hasOrderedParts {
+		return
+	}
+
+	byMeasurement := r.o.Measured || slices.ContainsFunc(r.q.leaves, (*sql.Query).TimedByMeasurement)
+	for _, p := range parts {
+		arrived, _ := p.times(false)
+		measured, _ := p.times(byMeasurement)
+		p.earliest = min(arrived, measured)
+	}
+	slices.SortStableFunc(parts, func(a, b *part) int { return cmp.Compare(a.earliest, b.earliest) })
 }
 
 // chainBelow returns the only leaf of a tumbling or hopping window or of a total, and the operator that reads that
@@ -83,6 +124,7 @@ func chainBelow(window *sql.Query) (leaf, first *sql.Query) {
 func (r *run) seriesFor(window, first, leaf *sql.Query) *seriesPlan {
 	_, holds := window.Operator.(sql.Hold)
 	plan := &seriesPlan{window: window, keyColumns: bySender, dedups: leaf.Dedup != nil}
+	plan.isOneGroup = len(window.Keys) == 1 && window.GroupsByDevice()
 
 	switch {
 	case holds && !plan.dedups && window.GroupsByDevice():

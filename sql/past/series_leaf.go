@@ -123,7 +123,7 @@ func (l *leaf) takeIntoSeries(values []windows.Value) error {
 		kind = earlyRow
 	}
 	w.text = append(w.text, byte(kind))
-	for i := range values {
+	for _, i := range s.stored {
 		w.text = rowstore.AppendValue(w.text, &values[i])
 	}
 

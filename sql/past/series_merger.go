@@ -23,6 +23,7 @@ type seriesMerger struct {
 	leaf   *node
 	plan   *seriesPlan
 	copies *duplicates
+	row    stage.Row
 
 	first     sortedRun // usually the only stretch, which then needs no new memory
 	firstRows []byte
@@ -67,6 +68,20 @@ func (m *seriesMerger) begin(leaf *node, plan *seriesPlan, prefix []byte) {
 	if leaf != m.leaf {
 		m.leaf, m.copies = leaf, m.byLeaf[leaf]
 	}
+
+	for n := leaf; n != nil; n = n.next {
+		n.hasKey = false
+	}
+
+	var sender windows.Value
+	if name, _ := cutField(m.prefix[timeBytes+2:]); len(name) > 0 {
+		sender = windows.StringOf(viewOf(name))
+	}
+	m.row.Values = m.row.Values[:0]
+	for range leaf.q.Columns { // takeRow replaces the columns that are stored
+		m.row.Values = append(m.row.Values, sender)
+	}
+
 	if !plan.dedups {
 		return
 	}
@@ -90,7 +105,7 @@ func (m *seriesMerger) flush() error {
 }
 
 func (m *seriesMerger) takeRow(place, value []byte) (err error) {
-	g, row, t := m.g, &m.g.row, timeOf(place)
+	g, row, t := m.g, &m.row, timeOf(place)
 	if err := g.step(len(value)); err != nil {
 		return err
 	}
@@ -117,8 +132,7 @@ func (m *seriesMerger) takeRow(place, value []byte) (err error) {
 	case earlyRow:
 	}
 
-	row.Values, err = rowstore.DecodeAll(row.Values[:0], value)
-	if err != nil {
+	if rowstore.DecodeInto(row.Values, m.plan.stored, value) != nil {
 		return errScratch
 	}
 	row.Time = t
@@ -198,7 +212,7 @@ func (d *duplicates) repeats(key []byte, t, at windows.Tick) bool {
 	id := seenKey{maphash.Bytes(d.seeds[0], d.text), maphash.Bytes(d.seeds[1], d.text)}
 
 	previous, known := d.seen[id]
-	if !known {
+	if !known && at-d.since < d.within {
 		previous, known = d.older[id]
 	}
 	d.seen[id] = at

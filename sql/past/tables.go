@@ -80,12 +80,24 @@ func (w *worker) recordTime() windows.Tick {
 func (w *worker) showLabel(row *history.Row) {
 	e, header := &w.envelope, w.metadata.headers.Header(rowid.Header)
 	if header == nil || w.label.Parse(header, row.Key) != nil {
-		e.State = "" // the record is not the row of a window
+		e.State, e.Period = "", windows.Span{} // the record is not the row of a window
 		return
 	}
 
 	e.State = string(w.part.doubts.StateOf(&w.label))
 	e.Period = windows.Span{After: w.label.Start, Until: w.label.End}
+}
+
+// state returns the $state of all rows of a part, or "" if some may be doubtful.
+func (p *part) state() string {
+	labels := &p.info.Labels
+	ends := windows.BetweenMillis(labels.FirstEnd, labels.LastEnd)
+
+	isComplete := labels.Flagged == 0 || p.info.Current != ""
+	if labels.Labeled == 0 || !isComplete || p.doubts.MayDoubt(ends) {
+		return ""
+	}
+	return string(doubts.Final)
 }
 
 // isEarly reports whether the current record lies before the range of a leaf that also reads earlier records.

@@ -30,6 +30,8 @@ type worker struct {
 
 	firstRecorded, lastRecorded int64 // of the current part, if the query reads twins
 
+	partState string // the result of part.state, if the query reads $state
+
 	// The current record.
 	part     *part
 	source   *sourceReader
@@ -48,6 +50,7 @@ type worker struct {
 type sourceReader struct {
 	devices bool
 	labels  bool // a leaf reads $state, $start or $end
+	states  bool // a leaf reads $state
 	scanner *sql.Scanner
 	plans   []*sql.Query // of the leaves
 	leaves  []*leaf
@@ -71,6 +74,7 @@ func newWorker(r *run) *worker {
 	for _, name := range q.Sources {
 		plans := q.leavesOf(name)
 		s := &sourceReader{devices: plans[0].FromDevices, labels: slices.ContainsFunc(plans, (*sql.Query).ReadsLabel), plans: plans}
+		s.states = slices.ContainsFunc(plans, (*sql.Query).ReadsState)
 		for _, plan := range plans {
 			s.leaves = append(s.leaves, newLeaf(w, plan, buffer))
 			w.oldestFirst = w.oldestFirst && plan.Window == nil
@@ -126,6 +130,9 @@ func (w *worker) scan(p *part) (err error) {
 	}
 	if w.source.twins != nil {
 		w.firstRecorded, w.lastRecorded = p.recordedBetween()
+	}
+	if w.source.states {
+		w.partState = p.state()
 	}
 	w.envelope, w.output.cutoff = sql.Envelope{}, p.cutoff
 	p.scanned, p.cutoff = true, nil

@@ -99,3 +99,10 @@ func (t *Table) LastEndFrom(start windows.Tick) windows.Tick {
 	}
 	return last
 }
+
+// MayDoubt reports whether any row of some windows may have another state than [Final] because of an entry.
+func (t *Table) MayDoubt(ends windows.Span) bool {
+	return slices.ContainsFunc(t.Writers, func(w Writer) bool {
+		return slices.ContainsFunc(w.Entries, func(e Entry) bool { return !e.Accepted && e.Ends.Overlaps(ends) })
+	})
+}

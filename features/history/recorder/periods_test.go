@@ -86,6 +86,9 @@ func (n *node) agreesWithLog(t *testing.T) {
 		"SELECT meter, SUM(used) AS used, COUNT(*) AS n, MIN($start) AS a, MAX($end) AS b FROM results GROUP BY meter",
 		"SELECT date_trunc('day', $start) AS d, SUM(used) AS used FROM results GROUP BY 1",
 		"SELECT $start AS a, hour, used, $state AS s FROM results WHERE meter = 'm1' ORDER BY $end, used",
+		"SELECT TOP 5 meter, used, $start AS a FROM results ORDER BY till DESC, meter, used",
+		"SELECT TOP 5 meter, used FROM results ORDER BY $start, meter, used",
+		"SELECT $state AS s, COUNT(*) AS n, MAX(till) AS till FROM results GROUP BY $state",
 		fmt.Sprintf("SELECT SUM(used) AS used FROM results WHERE hour >= '%s' AND $end <= '%s'", hour(-25), hour(3)),
 		fmt.Sprintf("SELECT SUM(used) AS used FROM results WHERE till < '%s' OR till = '%s'", hour(-48), hour(0)),
 	} {

@@ -2,6 +2,7 @@ package vectors
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
@@ -41,7 +42,9 @@ func (a *argument) loadValues(rows *rowSet, n *windows.Numbers) {
 	v := a.value.eval(rows)
 	a.present = both(rows, &v.present)
 	isCompound := func(v windows.Value) bool { return v.Kind() >= windows.Record }
-	if (a.Numeric && !v.isNumber()) || (a.Watched && v.kind == coded) || slices.ContainsFunc(v.values, isCompound) {
+	isRefused := a.Numeric && !v.isNumber()
+	isSuspect := a.Watched && v.kind == coded && !a.value.isEdge()
+	if isRefused || isSuspect || slices.ContainsFunc(v.values, isCompound) {
 		a.value.single.Or(&a.present) // the aggregates report such values
 		return
 	}
@@ -55,6 +58,11 @@ func (a *argument) loadValues(rows *rowSet, n *windows.Numbers) {
 	if a.present == *rows {
 		n.Present = nil
 	}
+}
+
+// isEdge reports whether a node is a column whose texts are edges of the rows' windows, and so are no faulty numbers.
+func (n *node) isEdge() bool {
+	return n.Loop == sql.LoopColumn && len(n.Term.Path) == 1 && n.page.Periods.HasEdge(strings.ToLower(n.Term.Path[0]))
 }
 
 // hasExactBounds reports whether the statistics have the least and the greatest value. They tell neither 21 from

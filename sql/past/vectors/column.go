@@ -13,6 +13,12 @@ func (n *node) column(rows *rowSet) *vector {
 	}
 
 	n.leaveUnknown(rows)
+	if n.term.origin == sql.FromState {
+		v := n.begin(coded)
+		v.store([]windows.Run{{To: int32(n.page.Rows())}}, []windows.Value{windows.StringOf(n.page.State)}, nil)
+		return v
+	}
+
 	stored, err := n.page.vector(n.term)
 	if n.fails(err) {
 		return &n.nothing
@@ -43,7 +49,7 @@ func (n *node) leaveUnknown(rows *rowSet) {
 // stored returns the column whose values the node passes on in the current page, with its statistics. It returns
 // nil if the node computes anything. A bigint may become the equal float.
 func (n *node) stored() (*node, history.Bounds) {
-	if n.Loop == sql.LoopColumn && n.term.origin != sql.FromSender && n.term.origin != sql.FromTwin {
+	if n.Loop == sql.LoopColumn && n.term.isStored() {
 		return n, n.page.bounds(n.term)
 	}
 	if n.Loop != sql.LoopConvert || n.Confirms {
@@ -85,7 +91,8 @@ func (n *node) presentIn(rows *rowSet) rowSet {
 
 // check finds the single rows of an expression whose values are not needed.
 func (n *node) check(rows *rowSet) {
-	if isStored := n.Loop == sql.LoopColumn && n.term.origin != sql.FromTwin; isStored || n.isConstant() {
+	// A twin can fail to tell a tag, which rejects the row.
+	if isPlain := n.Loop == sql.LoopColumn && n.term.origin != sql.FromTwin; isPlain || n.isConstant() {
 		return
 	}
 	if column, _ := n.stored(); column != nil {

@@ -16,8 +16,12 @@ type Page struct {
 	// Measured says that the time of a row is its time of measurement, and not its arrival.
 	Measured bool
 
-	// Labeled says that the rows are those of windows.
+	// Labeled says that the rows are those of windows, which Periods may describe.
 	Labeled bool
+	Periods history.Periods
+
+	// State is the $state of all rows, or "" if they may differ.
+	State string
 
 	// TwinOf returns a twin column of a device, as [sql.Envelope.Twin] has it, or false if the value can differ
 	// between the device's rows in the current part. The text is valid only during the call.
@@ -62,6 +66,23 @@ func (p *Page) termOf(t sql.Term) term {
 	}
 	return term{t.Origin, p.Column(t.Path)}
 }
+
+// HasPeriods reports whether the columns tell the windows of the rows.
+func (p *Page) HasPeriods() bool { return p.Labeled && !p.Bounds(history.SpanColumn).Empty }
+
+// PeriodAt returns the window of a row of a page that [Page.HasPeriods].
+func (p *Page) PeriodAt(row int) (windows.Span, error) {
+	starts, err := p.startTimes()
+	if err != nil {
+		return windows.Span{}, err
+	}
+
+	end, err := p.MeasuredAt(row)
+	return windows.Span{After: windows.Tick(starts.Ints[row]), Until: end}, err
+}
+
+// isStored reports whether a term has a column with statistics.
+func (t term) isStored() bool { return t.origin == 0 || t.isTime() }
 
 // isMeasured reports whether a term is the time of measurement in the current page.
 func (p *Page) isMeasured(t term) bool {
@@ -233,7 +254,8 @@ func (p *Page) Present(column int) (*history.RowSet, error) {
 
 // addUnknown adds the rows for which the vector of a term is not the term's value.
 func (p *Page) addUnknown(rows *history.RowSet, t term) error {
-	if t.isPeriod() && (!p.Labeled || p.Bounds(history.SpanColumn).Empty) {
+	lacksState := t.origin == sql.FromState && p.State == ""
+	if lacksState || (t.isPeriod() && !p.HasPeriods()) {
 		*rows = p.All
 		return nil
 	}
