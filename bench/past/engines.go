@@ -101,8 +101,8 @@ func checkDuckDB(ctx context.Context, python string) error {
 	return nil
 }
 
-func startDuckDB(ctx context.Context, python, files, typed string) (*duckDB, error) {
-	d := &duckDB{files: files, process: exec.CommandContext(ctx, python, "-c", duckDBScript)}
+func startDuckDB(ctx context.Context, python string) (*duckDB, error) {
+	d := &duckDB{process: exec.CommandContext(ctx, python, "-c", duckDBScript)}
 	d.process.Stderr = &d.stderr
 	in, inErr := d.process.StdinPipe()
 	out, outErr := d.process.StdoutPipe()
@@ -113,12 +113,31 @@ func startDuckDB(ctx context.Context, python, files, typed string) (*duckDB, err
 	if err := d.process.Start(); err != nil {
 		return nil, err
 	}
-	quote := func(path string) string { return "'" + strings.ReplaceAll(path, "'", "''") + "'" }
+	return d, nil
+}
+
+// copyReadings gives DuckDB its typed file, with the readings in the files that match a pattern.
+func (d *duckDB) copyReadings(files, typed string) error {
+	d.files = files
 	_, _, err := d.query(nil, fmt.Sprintf(`COPY (SELECT epoch_ms(epoch_ms(time)) AS time, device, fields.* FROM read_parquet(%s)) TO %s (COMPRESSION zstd);
 		CREATE VIEW readings AS FROM read_parquet(%[2]s);
 		CREATE VIEW devices AS SELECT device AS deviceId, * EXCLUDE (device) FROM readings`, quote(files), quote(typed)))
-	return d, err
+	return err
 }
+
+// store writes the rows of a query to a Parquet file.
+func (d *duckDB) store(query, file string) (cost, error) {
+	_, c, err := d.query(nil, fmt.Sprintf("COPY (%s) TO %s (COMPRESSION zstd)", query, quote(file)))
+	return c, err
+}
+
+// view gives a name to the rows of a query.
+func (d *duckDB) view(name, query string) error {
+	_, _, err := d.query(nil, fmt.Sprintf("CREATE VIEW %s AS %s", name, query))
+	return err
+}
+
+func quote(path string) string { return "'" + strings.ReplaceAll(path, "'", "''") + "'" }
 
 func (d *duckDB) stop() {
 	d.in.Close()

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"iter"
 	"os"
 	"path/filepath"
 	"slices"
@@ -35,16 +36,21 @@ func (r *run) startWith(ctx context.Context, args ...string) (*bench.Node, error
 // writeFiles creates a hub, and gives it a history with the fleet's readings. It returns the size of
 // everything at the history's location.
 func (r *run) writeFiles(ctx context.Context) (size int64, err error) {
+	return r.createHub(ctx, history.Devices, r.fleet.rows(ctx))
+}
+
+// createHub is writeFiles for any source and rows.
+func (r *run) createHub(ctx context.Context, source string, rows iter.Seq[*history.Row]) (size int64, err error) {
 	n, err := r.startWith(ctx, "--history.location", "off")
 	if err != nil {
 		return 0, err
 	}
 	n.Close()
-	return r.importReadings(ctx)
+	return r.importRows(ctx, source, rows)
 }
 
-// importReadings is writeFiles for a hub that exists and is stopped.
-func (r *run) importReadings(ctx context.Context) (size int64, err error) {
+// importRows is createHub for a hub that exists and is stopped.
+func (r *run) importRows(ctx context.Context, source string, rows iter.Seq[*history.Row]) (size int64, err error) {
 	hubID, err := os.ReadFile(filepath.Join(r.dir, "data", datadir.HubIDFile))
 	if err != nil {
 		return 0, err
@@ -52,7 +58,7 @@ func (r *run) importReadings(ctx context.Context) (size int64, err error) {
 	folder := destination.NewFolder(destination.FolderOptions{Root: r.location})
 	defer folder.Close()
 	o := recorder.Options{Store: manifest.NewStore(folder, strings.TrimSpace(string(hubID))), MaxBytes: maxBytes}
-	if err := cmp.Or(recorder.Import(ctx, o, history.Devices, r.fleet.rows(ctx)), ctx.Err()); err != nil {
+	if err := cmp.Or(recorder.Import(ctx, o, source, rows), ctx.Err()); err != nil {
 		return 0, err
 	}
 	files, err := folder.List(ctx, "")

@@ -1,19 +1,8 @@
 package past
 
-import (
-	"cmp"
-	"context"
-	"fmt"
-	"math"
-	"slices"
-	"strings"
-	"time"
+import "context"
 
-	"github.com/gemello/gemello/bench"
-)
-
-// ordinaryQueries are an analyst's everyday queries, in SQL that both programs understand. Their results have no
-// times, which the programs write differently.
+// ordinaryQueries are an analyst's everyday queries, in SQL that both programs understand.
 var ordinaryQueries = [...]struct{ name, text string }{
 	{"by-device", "SELECT deviceId AS k, avg(temperature) AS v FROM devices GROUP BY 1"},
 	{"by-hour", "SELECT extract(epoch FROM date_trunc('hour', time)) AS k, avg(temperature) AS v FROM devices GROUP BY 1"},
@@ -37,56 +26,14 @@ var ordinaryQueries = [...]struct{ name, text string }{
 	{"last-hour", "SELECT count(*) AS v FROM devices WHERE time > (SELECT max(time) FROM devices) - interval '1 hour'"},
 }
 
-// keyedValue is a row of an ordinary query.
-type keyedValue struct {
-	K any
-	V float64
-}
-
-// leastCost is added to the CPU time of both programs, so that tiny queries do not decide the mean.
-const leastCost = 10 * time.Millisecond
-
-// compareOrdinary makes one round of the ordinary queries, and checks that the answers agree. duck may be nil.
+// compareOrdinary makes one round of the ordinary queries. duck may be nil.
 func (r *run) compareOrdinary(ctx context.Context, n node, duck *duckDB, t *timings) error {
-	var ownFigures, peerFigures []any
-	var logSum, worst float64
+	s := suite{name: r.name("ordinary"), request: map[string]string{"dialect": "postgres"}, runs: 1}
 	for _, q := range ordinaryQueries {
-		var got, want []keyedValue
-		own, err := n.post(ctx, map[string]string{"query": q.text, "dialect": "postgres"}, &got)
-		if err != nil {
-			return fmt.Errorf("gemello: %s: %w", q.name, err)
-		}
-		ownFigures = append(ownFigures, own.cpu.Seconds(), q.name+"-cpu-s")
-		if duck == nil {
-			continue
-		}
-		_, peer, err := duck.query(&want, q.text)
-		if err != nil {
-			return err
-		}
-		if !sameRows(got, want) {
-			return fmt.Errorf("%s: the %d rows of gemello differ from the %d rows of DuckDB", q.name, len(got), len(want))
-		}
-		peerFigures = append(peerFigures, peer.cpu.Seconds(), q.name+"-cpu-s")
-		ratio := float64(own.cpu+leastCost) / float64(peer.cpu+leastCost)
-		logSum, worst = logSum+math.Log(ratio), max(worst, ratio)
+		s.pairs = append(s.pairs, pair{q.name, q.text, q.text})
 	}
-	bench.Report(r.out, r.name("ordinary/gemello"), 1, ownFigures...)
-	if duck != nil {
-		mean := math.Exp(logSum / float64(len(ordinaryQueries)))
-		t.ordinaryMean, t.ordinaryWorst = append(t.ordinaryMean, mean), append(t.ordinaryWorst, worst)
-		bench.Report(r.out, r.name("ordinary/duckdb"), 1, peerFigures...)
-		bench.Report(r.out, r.name("ordinary/ratio"), 1, mean, "mean", worst, "worst")
-	}
-	return nil
-}
 
-// sameRows ignores the order of the rows, and the last digits of their values.
-func sameRows(got, want []keyedValue) bool {
-	for _, rows := range [...][]keyedValue{got, want} {
-		slices.SortFunc(rows, func(a, b keyedValue) int {
-			return cmp.Or(strings.Compare(fmt.Sprint(a.K), fmt.Sprint(b.K)), cmp.Compare(a.V, b.V))
-		})
-	}
-	return slices.EqualFunc(got, want, func(a, b keyedValue) bool { return a.K == b.K && math.Abs(a.V-b.V) <= 1e-9*math.Abs(b.V) })
+	err := s.round(ctx, n, duck, r.out)
+	t.ordinaryMean, t.ordinaryWorst = append(t.ordinaryMean, s.means...), append(t.ordinaryWorst, s.worst...)
+	return err
 }

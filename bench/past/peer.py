@@ -5,6 +5,8 @@ import time
 
 import duckdb
 
+NODE_TIME = "%Y-%m-%dT%H:%M:%S.%f0Z"  # as a node writes times, so that the rows can be compared
+
 db = duckdb.connect()
 db.execute("SET enable_progress_bar = false")
 db.execute("SET parquet_metadata_cache = true")  # the node caches footers too
@@ -16,4 +18,5 @@ for line in sys.stdin:
     wall, cpu = time.perf_counter() - wall, time.process_time() - cpu
     names = [column[0] for column in result.description]
     shown = [dict(zip(names, row)) for row in rows] if request["rows"] else None
-    print(json.dumps({"wall": wall, "cpu": cpu, "count": len(rows), "rows": shown}), flush=True)
+    answer = {"wall": wall, "cpu": cpu, "count": len(rows), "rows": shown}
+    print(json.dumps(answer, default=lambda t: t.strftime(NODE_TIME)), flush=True)

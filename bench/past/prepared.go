@@ -9,6 +9,7 @@ import (
 
 	"github.com/gemello/gemello/bench"
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/persistence/history"
 )
 
 // StartWithReadings starts a node in dir whose history has the generated readings, for another workload.
@@ -29,7 +30,7 @@ func StartWithReadings(ctx context.Context, o Options, dir string, register func
 		return nil, time.Time{}, err
 	}
 	pause.For(ctx, r.fleet.span)
-	if _, err := r.importReadings(ctx); err != nil {
+	if _, err := r.importRows(ctx, history.Devices, r.fleet.rows(ctx)); err != nil {
 		return nil, time.Time{}, fmt.Errorf("cannot write the history files: %w", err)
 	}
 	n, err = r.startNode(ctx)

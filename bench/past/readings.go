@@ -43,17 +43,28 @@ func newFleet(o *Options, now time.Time) *fleet {
 
 func (f *fleet) readings() int64 { return int64(f.each) * int64(f.devices) }
 
+// daysBeforeEnd returns the midnight that is some days before the end of the readings, as SQL.
+func (f *fleet) daysBeforeEnd(days int) string {
+	return quote(f.start.Add(f.span).AddDate(0, 0, -days).Format(time.RFC3339))
+}
+
 // DeviceID returns the ID of the device with a number, which begins at 0.
 func DeviceID(i int) string { return fmt.Sprintf("sensor-%07d", i) }
 
-// rows yields all readings in the order of their arrival, and stops when ctx ends. The devices take
-// turns, and each message is a little late at random.
-func (f *fleet) rows(ctx context.Context) iter.Seq[*history.Row] {
-	keys, places := make([][]byte, f.devices), make([]int32, f.devices)
+// keys returns the ID and the partition of each device.
+func (f *fleet) keys() (keys [][]byte, places []int32) {
+	keys, places = make([][]byte, f.devices), make([]int32, f.devices)
 	for i := range keys {
 		keys[i] = []byte(DeviceID(i))
 		places[i] = eventlog.Partition(keys[i], partitions)
 	}
+	return keys, places
+}
+
+// rows yields all readings in the order of their arrival, and stops when ctx ends. The devices take
+// turns, and each message is a little late at random.
+func (f *fleet) rows(ctx context.Context) iter.Seq[*history.Row] {
+	keys, places := f.keys()
 	return func(yield func(*history.Row) bool) {
 		random, spacing := rand.New(rand.NewPCG(1, 1)), float64(f.span.Milliseconds())/float64(f.readings())
 		var offsets [partitions]int64

@@ -30,14 +30,14 @@ func (r *run) compareRepairs(ctx context.Context) error {
 	if err := n.Call(ctx, http.MethodPut, "/pipelines/daily", definition, nil); err != nil {
 		return fmt.Errorf("cannot apply the pipeline: %w", err)
 	}
-	filled, fillCPU, err := r.repairAll(ctx, n)
+	filled, fillCPU, err := r.repairAll(ctx, n, repairsPath)
 	if err != nil {
 		return err
 	}
 	if err := n.MergeHistory(ctx); err != nil {
 		return err
 	}
-	again, allCPU, err := r.repairAll(ctx, n)
+	again, allCPU, err := r.repairAll(ctx, n, repairsPath)
 	if err != nil {
 		return err
 	}
@@ -80,14 +80,14 @@ func (r *run) repairAfterStart(ctx context.Context) (float64, error) {
 	return (n.CPU() - before).Seconds(), err
 }
 
-// repairAll requests a repair of all days, and returns its result and its CPU time in seconds.
-func (r *run) repairAll(ctx context.Context, n *bench.Node) (pipelineapi.RepairResult, float64, error) {
+// repairAll requests a repair of all days at a pipeline's path, and returns its result and its CPU time in seconds.
+func (r *run) repairAll(ctx context.Context, n *bench.Node, path string) (pipelineapi.RepairResult, float64, error) {
 	before := n.CPU()
 	var repair pipelineapi.Repair
-	err := n.Call(ctx, http.MethodPost, repairsPath, fmt.Appendf(nil, `{"from":%q}`, r.fleet.start.Format(time.RFC3339)), &repair)
+	err := n.Call(ctx, http.MethodPost, path, fmt.Appendf(nil, `{"from":%q}`, r.fleet.start.Format(time.RFC3339)), &repair)
 	for err == nil && repair.State == pipelineapi.RepairRunning {
 		pause.For(ctx, repairPoll) // the call fails once ctx has ended
-		err = n.Call(ctx, http.MethodGet, repairsPath+"/"+repair.ID, nil, &repair)
+		err = n.Call(ctx, http.MethodGet, path+"/"+repair.ID, nil, &repair)
 	}
 	if err == nil && repair.State != pipelineapi.RepairDone {
 		err = fmt.Errorf("the repair of all days has ended in the state %s: %s", repair.State, repair.Cause)

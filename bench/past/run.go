@@ -22,6 +22,7 @@ type Options struct {
 	Rounds            int
 	Repair            bool   // measure repairs instead of queries
 	Peer              bool   // also measure DuckDB
+	Data              string // for RunYears: a directory that keeps the rows for later runs
 	Python            string // the interpreter that has the module duckdb
 }
 
@@ -46,17 +47,13 @@ const devicesPerRound = 21
 // Run prints a Go benchmark line for every measurement, and a line with the ratios. The options must
 // be valid.
 func Run(ctx context.Context, o Options, out io.Writer) error {
-	if o.Peer && !o.Repair {
-		if err := checkDuckDB(ctx, o.Python); err != nil {
-			return err
-		}
-	}
-	dir, err := os.MkdirTemp(o.Dir, "gemello-bench-")
+	o.Peer = o.Peer && !o.Repair
+	r, err := newRun(ctx, o, out)
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir)
-	r := &run{Options: o, out: out, dir: dir, location: filepath.Join(dir, "history"), fleet: newFleet(&o, time.Now())}
+	defer r.close()
+
 	cpu := bench.OwnCPU()
 	size, err := r.writeFiles(ctx)
 	if err != nil {
@@ -105,6 +102,33 @@ type run struct {
 	fleet         *fleet
 }
 
+// newRun creates the directory of a run. The caller must call close.
+func newRun(ctx context.Context, o Options, out io.Writer) (_ *run, err error) {
+	if o.Peer {
+		if err := checkDuckDB(ctx, o.Python); err != nil {
+			return nil, err
+		}
+	}
+
+	dir := o.Data
+	if dir == "" {
+		dir, err = os.MkdirTemp(o.Dir, "gemello-bench-")
+	} else {
+		dir, err = filepath.Abs(dir)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	return &run{Options: o, out: out, dir: dir, location: filepath.Join(dir, "history"), fleet: newFleet(&o, time.Now())}, nil
+}
+
+func (r *run) close() {
+	if r.Data == "" {
+		os.RemoveAll(r.dir)
+	}
+}
+
 func (r *run) name(what string) string {
 	return fmt.Sprintf("History/readings=%d/%s", r.fleet.readings(), what)
 }
@@ -134,10 +158,14 @@ func (r *run) compare(ctx context.Context) (own, peer timings, err error) {
 	defer n.Close()
 	var duck *duckDB
 	if r.Peer {
-		if duck, err = startDuckDB(ctx, r.Python, filepath.Join(r.location, finishedDays), filepath.Join(r.dir, "typed.parquet")); err != nil {
+		if duck, err = startDuckDB(ctx, r.Python); err != nil {
 			return own, peer, err
 		}
 		defer duck.stop()
+
+		if err := duck.copyReadings(filepath.Join(r.location, finishedDays), filepath.Join(r.dir, "typed.parquet")); err != nil {
+			return own, peer, err
+		}
 	}
 	for round := range r.Rounds {
 		if err := r.measure(ctx, "gemello", node{n, r.fleet.start}, round, &own); err != nil {

@@ -23,7 +23,8 @@ func NewBenchCmd(a *cli.App) *cobra.Command {
 		newBenchOverlapCmd(a), newBenchMemoryCmd(a), newBenchIsolationCmd(a), newBenchBackfillCmd(a), newBenchTwinCmd(a), newBenchMethodsCmd(a),
 		newBenchActionCmd(a), newBenchRegistryCmd(a), newBenchFloodCmd(a), newBenchQueryCmd(a), newBenchFleetCmd(a), newBenchTakeoverCmd(a), newBenchClusterCmd(a),
 		newBenchSinksCmd(a), newBenchNEXMarkCmd(a), newBenchOperatorsCmd(a), newBenchEverydayCmd(a), newBenchStormCmd(a), newBenchScaleCmd(a),
-		newBenchHistoryCmd(a), newBenchDashboardsCmd(a), newBenchAlarmsCmd(a), newBenchPubSubCmd(a), newBenchGroupsCmd(a), newBenchActorsCmd(a))
+		newBenchHistoryCmd(a), newBenchDashboardsCmd(a), newBenchAlarmsCmd(a), newBenchPubSubCmd(a), newBenchGroupsCmd(a), newBenchActorsCmd(a),
+		newBenchMetersCmd(a), newBenchYearsCmd(a))
 }
 
 func newBenchHoppingCmd(a *cli.App) *cobra.Command {

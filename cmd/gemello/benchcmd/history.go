@@ -30,9 +30,65 @@ func newBenchHistoryCmd(a *cli.App) *cobra.Command {
 	f.IntVar(&o.Readings, "readings", 10_000_000, "number of readings from all devices together")
 	f.IntVar(&o.Devices, "devices", 10_000, "number of devices")
 	f.IntVar(&o.Days, "days", 7, "number of days that the readings cover")
-	f.IntVar(&o.Rounds, "rounds", 3, "number of rounds for each program")
 	f.BoolVar(&o.Repair, "repair", false, "instead of the queries, compare the repair of one device's day with the repair of all days")
+	duckDBFlags(cmd, &o)
+	return cmd
+}
+
+func newBenchMetersCmd(a *cli.App) *cobra.Command {
+	var o past.Options
+	cmd := &cobra.Command{
+		Use:   "meters",
+		Short: "Measure the queries of a meter's owner and a repair, and compare them with DuckDB",
+		Long: "Write the readings of meters as history files, and fill an hourly result topic with a repair. A temporary node and DuckDB then each run " +
+			"four queries over the readings and four over the hourly rows. DuckDB has Parquet files with typed columns. " +
+			"The benchmark fails if the answers differ.\n\nCPU time is measured on Linux only.",
+	}
+	onNode(a, cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
+		if err := o.Validate(); err != nil {
+			return config.Usagef("bench meters: %v", err)
+		}
+		return past.RunMeters(ctx, o, a.Stdout)
+	})
+
+	f := cmd.Flags()
+	f.IntVar(&o.Readings, "readings", 2_880_000, "number of readings from all meters together")
+	f.IntVar(&o.Devices, "devices", 500, "number of meters")
+	f.IntVar(&o.Days, "days", 20, "number of days that the readings cover")
+	duckDBFlags(cmd, &o)
+	return cmd
+}
+
+func newBenchYearsCmd(a *cli.App) *cobra.Command {
+	var o past.Options
+	cmd := &cobra.Command{
+		Use:   "years",
+		Short: "Measure queries over years of hourly results, and compare them with DuckDB",
+		Long: "Write a row for each device and hour to the history of a result topic. A node with 512 MiB of memory and DuckDB then each compute " +
+			"monthly totals, and the totals of the last 7 days. DuckDB has a Parquet file with typed columns. The benchmark fails if the answers differ.\n\n" +
+			"Writing the default number of rows takes several minutes. CPU time and memory are measured on Linux only.",
+	}
+	onNode(a, cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
+		o.Readings = o.Devices * o.Days * 24
+		if err := o.Validate(); err != nil {
+			return config.Usagef("bench years: %v", err)
+		}
+		return past.RunYears(ctx, o, a.Stdout)
+	})
+
+	f := cmd.Flags()
+	f.IntVar(&o.Devices, "devices", 2000, "number of devices")
+	f.IntVar(&o.Days, "days", 1096, "number of days that the rows cover")
+	f.StringVar(&o.Data, "data", "", "keep the rows in this directory, and use the rows that an earlier run has left there")
+	duckDBFlags(cmd, &o)
+	cmd.MarkFlagsMutuallyExclusive("data", "dir")
+	return cmd
+}
+
+// duckDBFlags adds the flags of a comparison with DuckDB.
+func duckDBFlags(cmd *cobra.Command, o *past.Options) {
+	f := cmd.Flags()
+	f.IntVar(&o.Rounds, "rounds", 3, "number of rounds for each program")
 	f.BoolVar(&o.Peer, "peer", true, "also measure DuckDB")
 	f.StringVar(&o.Python, "python", "python3", "Python interpreter that has the package duckdb")
-	return cmd
 }
