@@ -6,11 +6,16 @@ import (
 )
 
 // benchmark is a list of commands whose output makes one file of results. A command has the arguments
-// after "gemello bench". LOG stands for the address of a "gemello log" process.
+// after "gemello bench". LOG stands for the address of a "gemello log" process, and DATA for a directory
+// that may outlast the report.
 type benchmark struct {
 	name     string
 	commands []string
 }
+
+// standsAlone reports whether a benchmark may be from another build or machine than the rest, and from a build that is
+// not a release. Its table then says so. No table may compare its figures with those of another benchmark.
+func (b benchmark) standsAlone() bool { return b.name == "meters" || b.name == "years" }
 
 // benchmarks has the numbers of rounds, which are thus fixed before anything is measured.
 func benchmarks() []benchmark {
@@ -30,6 +35,8 @@ func benchmarks() []benchmark {
 		{"nexmark", []string{"nexmark --kafka LOG --events 5000000 --queries 5,8,11,15 --flink bench/peers/flink/run.sh"}},
 		{"actors", slices.Repeat([]string{"actors --flink bench/peers/flink/run.sh"}, 2)},
 		{"history", []string{"history"}},
+		{"meters", []string{"meters"}},
+		{"years", []string{"years --data DATA"}},
 		{"takeover", []string{"takeover --kills 5 --state 128MiB"}},
 		{"scale", []string{
 			"scale --devices 1000 --warm 5s --duration 30s --requests 0",

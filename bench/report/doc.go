@@ -8,7 +8,10 @@
 //	<!-- report: NAME -->
 //	<!-- end of report -->
 //
-// A test fails if a page differs from the files, or if the files are from different builds or machines.
+// A test fails if a page differs from the files, or if the files are from different builds or machines. Only
+// meters and years can be renewed without the rest, and their tables then name their build:
+//
+//	go run ./bench/report meters years
 //
 // With -profile, the command instead runs short workloads, and merges their CPU profiles into the
 // profile that guides the compiler in release builds. Start that with make profile.

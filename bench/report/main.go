@@ -12,6 +12,7 @@ import (
 func main() {
 	binary := flag.String("binary", "bin/gemello", "gemello binary to measure")
 	profile := flag.String("profile", "", "write a CPU profile of the main workloads to this file, instead of the report")
+	data := flag.String("data", "", "keep the rows of the benchmark years in this directory, and use those of an earlier report")
 	saved := flag.Bool("saved", false, "measure nothing, and write the tables from the saved results")
 	flag.Usage = func() {
 		fmt.Fprintln(flag.CommandLine.Output(), "usage, at the top of the source: go run ./bench/report [flags] [BENCHMARK …]")
@@ -26,7 +27,7 @@ func main() {
 	case *saved:
 		err = writePages(".")
 	default:
-		if err = measure(ctx, *binary, flag.Args()); err == nil {
+		if err = measure(ctx, *binary, *data, flag.Args()); err == nil {
 			err = writePages(".")
 		}
 	}

@@ -57,6 +57,27 @@ func TestResultsOfTwoBuildsAreRefused(t *testing.T) {
 	}
 }
 
+func TestABenchmarkThatStandsAloneNamesItsBuild(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.CopyFS(filepath.Join(dir, resultsDir), os.DirFS(filepath.Join(root, resultsDir))); err != nil {
+		t.Fatal(err)
+	}
+	file := filepath.Join(dir, resultsDir, "meters.txt")
+	if err := os.WriteFile(file, []byte(strings.Replace(read(t, file), "build: ", "build: another ", 1)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	r, err := readResults(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	tables := r.tables()
+	if !strings.Contains(tables["meters"], "from another commit") || strings.Contains(tables["build"], "another") {
+		t.Errorf("only the table of meters should name the other build:\n%s\n%s", tables["meters"], tables["build"])
+	}
+}
+
 func TestATableHasEveryRoundAndAMissingPeerIsAnError(t *testing.T) {
 	var r results
 	r.add("x", `command: gemello bench x

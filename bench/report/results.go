@@ -15,6 +15,7 @@ import (
 // results are the Go benchmark lines of all files of the report.
 type results struct {
 	machine, build string
+	origins        map[string]string // the build and machine of the files that differ from the rest
 	lines          []line
 	missing        []error // the figures that were asked for, but are not there
 }
@@ -24,9 +25,9 @@ type line struct {
 	values     map[string]float64 // by unit
 }
 
-// readResults fails unless all files are from one build and one machine.
+// readResults fails unless all files are from one build and one machine, except for those that stand alone.
 func readResults(root string) (*results, error) {
-	r := new(results)
+	r := &results{origins: map[string]string{}}
 	for _, b := range benchmarks() {
 		file := filepath.Join(root, resultsDir, b.name+".txt")
 		text, err := os.ReadFile(file)
@@ -34,10 +35,17 @@ func readResults(root string) (*results, error) {
 			return nil, err
 		}
 		header := regexp.MustCompile(`^machine: (.+)\nbuild: (.+)\n`).FindStringSubmatch(string(text))
-		if header == nil || r.build != "" && (header[1] != r.machine || header[2] != r.build) {
+		differs := header != nil && r.build != "" && (header[1] != r.machine || header[2] != r.build)
+
+		switch {
+		case differs && b.standsAlone():
+			r.origins[b.name] = header[2] + ", on " + header[1]
+		case differs || header == nil:
 			return nil, fmt.Errorf("%s is not from the same machine and build as the other results; run all benchmarks with make report", file)
+		default:
+			r.machine, r.build = header[1], header[2]
 		}
-		r.machine, r.build = header[1], header[2]
+
 		r.add(b.name, string(text))
 	}
 	return r, nil

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"debug/buildinfo"
 	"errors"
@@ -29,6 +30,7 @@ type runner struct {
 	dir, binary string
 	log         *child.Process
 	logAddress  string
+	data        string // replaces DATA
 }
 
 func startRunner(ctx context.Context, binary string) (r *runner, err error) {
@@ -41,6 +43,7 @@ func startRunner(ctx context.Context, binary string) (r *runner, err error) {
 		return nil, err
 	}
 	r.binary = filepath.Join(r.dir, "gemello")
+	r.data = filepath.Join(r.dir, "data")
 	if err = os.WriteFile(r.binary, program, 0o700); err == nil {
 		r.log, r.logAddress, err = child.StartLog(ctx, child.Options{}, r.binary, "--data", filepath.Join(r.dir, "log"), "--listen", "127.0.0.1:0")
 	}
@@ -61,7 +64,12 @@ func (r *runner) close() {
 // bench runs a command of a [benchmark], and copies the command and its output to out.
 func (r *runner) bench(ctx context.Context, out io.Writer, command string, more ...string) error {
 	fmt.Fprintf(out, "\ncommand: gemello bench %s\n", command)
-	cmd := exec.CommandContext(ctx, r.binary, append(strings.Fields("bench "+strings.ReplaceAll(command, "LOG", r.logAddress)), more...)...)
+	args := strings.Fields("bench " + strings.ReplaceAll(command, "LOG", r.logAddress))
+	if i := slices.Index(args, "DATA"); i >= 0 {
+		args[i] = r.data
+	}
+
+	cmd := exec.CommandContext(ctx, r.binary, append(args, more...)...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // so that it stops its nodes
 	cmd.Stdout, cmd.Stderr, cmd.WaitDelay = out, os.Stderr, time.Minute
 	if err := cmd.Run(); err != nil {
@@ -72,12 +80,13 @@ func (r *runner) bench(ctx context.Context, out io.Writer, command string, more 
 
 // measure runs the named benchmarks, or all of them. A benchmark that fails keeps its old results, and
 // does not stop the others.
-func measure(ctx context.Context, binary string, names []string) error {
+func measure(ctx context.Context, binary, data string, names []string) error {
 	selected, err := selectBenchmarks(names)
 	if err != nil {
 		return err
 	}
-	build, err := describeBuild(ctx, binary)
+	needsRelease := slices.ContainsFunc(selected, func(b benchmark) bool { return !b.standsAlone() })
+	build, err := describeBuild(ctx, binary, needsRelease)
 	if err != nil {
 		return err
 	}
@@ -86,6 +95,8 @@ func measure(ctx context.Context, binary string, names []string) error {
 		return err
 	}
 	defer r.close()
+	r.data = cmp.Or(data, r.data)
+
 	var failures []error
 	for _, b := range selected {
 		results := bytes.NewBufferString(fmt.Sprintf("machine: %s\nbuild: %s\n", describeMachine(), build))
@@ -104,19 +115,26 @@ func measure(ctx context.Context, binary string, names []string) error {
 }
 
 // describeBuild asks Git for the commit, because Go can be set to leave the commit out of binaries.
-func describeBuild(ctx context.Context, binary string) (string, error) {
+func describeBuild(ctx context.Context, binary string, needsRelease bool) (string, error) {
 	info, err := buildinfo.ReadFile(binary)
 	if err != nil {
 		return "", err
 	}
-	if !slices.ContainsFunc(info.Settings, func(s debug.BuildSetting) bool { return s.Key == "-pgo" }) {
+
+	isRelease := slices.ContainsFunc(info.Settings, func(s debug.BuildSetting) bool { return s.Key == "-pgo" })
+	if needsRelease && !isRelease {
 		return "", fmt.Errorf("%s is not a release build; build it with make release", binary)
 	}
 	commit, err := exec.CommandContext(ctx, "git", "rev-parse", "--short=8", "HEAD").Output()
 	if err != nil {
 		return "", fmt.Errorf("cannot ask Git for the current commit: %w", err)
 	}
-	return fmt.Sprintf("commit %s, %s", bytes.TrimSpace(commit), info.GoVersion), nil
+
+	build := fmt.Sprintf("commit %s, %s", bytes.TrimSpace(commit), info.GoVersion)
+	if !isRelease {
+		build += ", without the release build's optimization"
+	}
+	return build, nil
 }
 
 // describeMachine leaves out what the system does not tell.

@@ -54,6 +54,7 @@ func (r *results) tables() map[string]string {
 		heap    = r.actors("Java's heap", "hashmap")
 		mean    = r.rounds("History/.*/ordinary/ratio", "mean")
 		worst   = r.rounds("History/.*/ordinary/ratio", "worst")
+		meters  = r.meters()
 	)
 	return map[string]string{
 		"build": table(row("Machine", "Build"), row(r.machine, "The release build of "+r.build)),
@@ -69,7 +70,8 @@ func (r *results) tables() map[string]string {
 		"actors":   comparisonTable("Flink", rocksDB, heap),
 		"ordinary": table(row("CPU time", "gemello ÷ DuckDB"), row("Geometric mean of the queries", mean), row("The worst query", worst)),
 		"history":  comparisonTable("DuckDB", append(slices.Clone(queries), r.history("One device's messages, in ms", "device-ms"))...),
-		"scale":    r.scale(), "sizing": r.sizing(), "twin": r.twins(), "takeover": r.takeover(),
+		"meters":   meters.table() + r.origin("meters"), "years": r.years() + r.origin("years"),
+		"scale": r.scale(), "sizing": r.sizing(), "twin": r.twins(), "takeover": r.takeover(),
 		"headlines": table(row("Workload", "Compared with", "Result"),
 			row("MQTT messages per second, each synced to disk", "Mosquitto, which stores nothing", spanOf(rate)+" times as many"),
 			row("Messages per second from 200 publishers to a subscriber, each synced to disk", "Mosquitto, which stores nothing", spanOf(fanIn)+" times as many"),
@@ -80,7 +82,8 @@ func (r *results) tables() map[string]string {
 				spanOf(rocksDB)+" times as much as with RocksDB, and "+spanOf(heap)+" times as much as with all state in memory"),
 			row("CPU for twenty ordinary SQL queries over 10 million past readings", "DuckDB, over a Parquet file with typed columns",
 				mean.span()+" times as much on average, and "+worst.span()+" times for the worst query"),
-			row("CPU for three SQL queries of a dashboard over 10 million past readings", "DuckDB, over a Parquet file with typed columns", spanOf(queries...)+" times as much")),
+			row("CPU for three SQL queries of a dashboard over 10 million past readings", "DuckDB, over a Parquet file with typed columns", spanOf(queries...)+" times as much"),
+			row("CPU for eight SQL queries over meters and their hourly results", "DuckDB, over Parquet files with typed columns", meters.headline())),
 	}
 }
 
