@@ -14,7 +14,8 @@ import (
 
 // planColumns chooses the columns of a file that writeFile has begun. The copier and the tidier write at the
 // same time, so a choice binds the session at once, and the next commit stores it.
-func (s *session) planColumns(sample *shred.Sample) shred.Plan {
+func (s *session) planColumns(f *manifest.File, sample *shred.Sample) shred.Plan {
+	sample.OfResults = f.ByPeriod
 	plan := shred.Plan{Topic: s.source != history.Devices}
 	var declared []history.Field
 	if !plan.Topic && s.o.Declared != nil {
@@ -29,7 +30,7 @@ func (s *session) planColumns(sample *shred.Sample) shred.Plan {
 
 // writeRows is writeFile for the rows of a buffer.
 func (s *session) writeRows(ctx context.Context, f *manifest.File, rows *rowfile.Buffer) error {
-	return s.writeFile(ctx, f, func(w io.Writer) (rowfile.Summary, error) { return rows.WriteWith(w, s.planColumns(rows.Sample())) })
+	return s.writeFile(ctx, f, func(w io.Writer) (rowfile.Summary, error) { return rows.WriteWith(w, s.planColumns(f, rows.Sample())) })
 }
 
 // writeMerged is writeFile for the rows of some files.
@@ -39,7 +40,7 @@ func (s *session) writeMerged(ctx context.Context, f *manifest.File, inputs []*r
 		return err
 	}
 	return s.writeFile(ctx, f, func(w io.Writer) (rowfile.Summary, error) {
-		return rowfile.Merge(ctx, w, inputs, s.planColumns(sample))
+		return rowfile.Merge(ctx, w, inputs, s.planColumns(f, sample))
 	})
 }
 

@@ -106,7 +106,7 @@ func (s *session) writePlanned(ctx context.Context, f *manifest.File, files []ma
 		return err
 	}
 	return s.writeFile(ctx, f, func(w io.Writer) (rowfile.Summary, error) {
-		return rowfile.MergeVersions(ctx, w, inputs, s.planColumns(sample), v.fateOf)
+		return rowfile.MergeVersions(ctx, w, inputs, s.planColumns(f, sample), v.fateOf)
 	})
 }
 

@@ -111,7 +111,7 @@ func (s *session) writeWithout(ctx context.Context, f *manifest.File, old manife
 		return err
 	}
 	return s.writeFile(ctx, f, func(w io.Writer) (rowfile.Summary, error) {
-		options.Fields = s.planColumns(sample)
+		options.Fields = s.planColumns(f, sample)
 		return copyRows(ctx, s, rowfile.NewWriter(w, options), old, func(row *history.Row) (bool, error) { return !drop(row), nil })
 	})
 }

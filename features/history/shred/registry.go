@@ -51,7 +51,9 @@ type Use struct {
 func (r Registry) Choose(s *Sample, declared []history.Field, now Use) ([]history.Field, Registry) {
 	r = slices.Clone(r)
 	for _, f := range s.candidates(declared) {
-		if f.declared || f.values >= min(2, s.rows) && f.values*r.rarest() >= s.rows {
+		isFrequent := f.values >= min(2, s.rows) && f.values*r.rarest() >= s.rows
+		isResult := s.OfResults && len(r) < MaxFields/2
+		if f.declared || isFrequent || isResult {
 			r = r.add(f.Field, now)
 		}
 	}

@@ -57,6 +57,15 @@ func TestASampleDecidesTheColumns(t *testing.T) {
 	}
 }
 
+func TestARareMemberOfResultsHasAColumn(t *testing.T) {
+	sample := sampleOf(150, append(slices.Repeat([]string{`{"n":1,"v":null}`}, 149), `{"n":1,"v":2}`)...)
+	sample.OfResults = true
+
+	if columns, _ := (Registry{}).Choose(sample, nil, Use{}); describe(columns) != "n:number v:number" {
+		t.Errorf("the columns are %q", describe(columns))
+	}
+}
+
 func TestANameKeepsItsTypeWhileAFileHasItsColumn(t *testing.T) {
 	var r Registry
 	step := func(use Use, want string, n int, bodies ...string) {

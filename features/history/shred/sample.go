@@ -24,6 +24,10 @@ const (
 
 // Sample counts the members of some rows of a file. The zero value is empty.
 type Sample struct {
+	// OfResults says that the rows are those of windows. A query has named their members, so even a rare member gets a
+	// column. Other programs would otherwise read its values as NULL.
+	OfResults bool
+
 	rows    int64
 	tallies map[string]*tally // by the key of the path
 
