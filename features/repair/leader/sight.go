@@ -4,7 +4,9 @@ import (
 	"context"
 	"encoding/hex"
 	"errors"
+	"slices"
 
+	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/features/repair/tables"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -30,8 +32,8 @@ func (s *Service) topicID(ctx context.Context, topic string) (string, error) {
 }
 
 // lookAt reads what the topic of a table says about its rows. It looks for marked rows if the table is new, or
-// withMarked is set.
-func (s *Service) lookAt(ctx context.Context, t *tables.Table, withMarked bool) (tables.Sight, error) {
+// withMarked is set. notes are those that the table is about to take.
+func (s *Service) lookAt(ctx context.Context, t *tables.Table, notes []settings.Note, withMarked bool) (tables.Sight, error) {
 	sight := tables.Sight{FirstRow: windows.Never}
 	place, err := s.o.Past.AdmitRepair(ctx, true)
 	if err != nil {
@@ -60,10 +62,40 @@ func (s *Service) lookAt(ctx context.Context, t *tables.Table, withMarked bool) 
 			return sight, err
 		}
 	}
+	hasOtherEnds := slices.ContainsFunc(notes, func(n settings.Note) bool { return tables.HasOtherEnds(n.Cause) })
+	if all.Labeled > 0 && hasOtherEnds {
+		sight.FirstStart, err = firstStart(ctx, place.Options, t.Topic, sight.FirstRow)
+		if err != nil {
+			return sight, err
+		}
+	}
+
 	if all.Flagged > 0 && (withMarked || !t.Known) {
 		sight.Marked, err = markedRows(ctx, place.Options, t)
 	}
 	return sight, err
+}
+
+// firstStart returns [tables.Sight.FirstStart]. firstRow is in whole milliseconds.
+func firstStart(ctx context.Context, o past.Options, topic string, firstRow windows.Tick) (start windows.Tick, _ error) {
+	rows, err := table.Open(ctx, o.Reader, topic, history.Filter{Columns: history.Properties}, table.Options{
+		Windows: windows.Between(firstRow, firstRow+windows.Millisecond), Withdrawn: true, MaxMemory: o.MaxMemory, Pace: o.Pace,
+	})
+	if err != nil {
+		return 0, err
+	}
+	defer rows.Close()
+
+	err = rows.Each(ctx, func(_ *history.Row, label *rowid.Label) error {
+		if label != nil && (start == 0 || label.Start < start) {
+			start = label.Start
+		}
+		return nil
+	})
+	if _, damaged := errors.AsType[*history.FileError](err); damaged { // queries report the file
+		err = nil
+	}
+	return start, err
 }
 
 // replacedAt returns [tables.Sight.Replaced].

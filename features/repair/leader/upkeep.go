@@ -169,7 +169,7 @@ func (u *upkeep) lookAtRows(ctx context.Context) (err error) {
 	u.sights, u.inherited = map[string]tables.Sight{}, map[string]doubts.Set{}
 	for i := range u.lookers {
 		t := &u.lookers[i]
-		u.sights[t.Topic], err = w.lookAt(ctx, t, len(u.requests) > 0)
+		u.sights[t.Topic], err = w.lookAt(ctx, t, u.stamps.NotesAfter(t.Topic, t.Noted), len(u.requests) > 0)
 		if err != nil {
 			return err
 		}

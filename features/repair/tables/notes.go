@@ -13,6 +13,8 @@ import (
 type Sight struct {
 	// FirstRow is the end of the oldest row, or [windows.Never] if there is none.
 	FirstRow windows.Tick
+	// FirstStart is the start of that row, or 0. The hub looks for it only if the windows may have changed.
+	FirstStart windows.Tick
 	// Keeps is how long the topic keeps its rows, or 0 if that is not known.
 	Keeps windows.Tick
 	// Replaced is when the hub noticed that the topic had replaced an earlier one, or 0.
@@ -102,6 +104,11 @@ func (t *Table) Take(n settings.Note, s Sight, switched, now windows.Tick) (pend
 		if !n.Pending {
 			ends = editedEnds(n, s, switched)
 		}
+	}
+
+	// Shorter windows that replace the first row end before that row.
+	if beginsWithRow := t.Begin == s.FirstRow-1; beginsWithRow && HasOtherEnds(n.Cause) && s.FirstStart != 0 {
+		t.Begin = min(t.Begin, s.FirstStart)
 	}
 
 	if HasOtherEnds(n.Cause) && !ends.IsEmpty() {
