@@ -37,14 +37,19 @@ func (t *topic) hasIdentity(label *rowid.Label) bool {
 	return label != nil && !label.Loose && int(label.Branch) < len(t.outputs)
 }
 
+// hasWindowOf reports whether the window of a row is one of the output's windows.
+func (out *output) hasWindowOf(label *rowid.Label) bool {
+	return out.grid.EndFrom(label.End) == label.End && out.grid.Start(label.End) == label.Start
+}
+
 // successors returns the ends of the output's windows that take the place of a row's window. A hopping window
 // stands for the time of its last hop.
 func (out *output) successors(label *rowid.Label) windows.Span {
-	last := out.grid.EndFrom(label.End)
-	if last == label.End && out.grid.Start(last) == label.Start {
-		return windows.Instant(last)
+	if out.hasWindowOf(label) {
+		return windows.Instant(label.End)
 	}
 
+	last := out.grid.EndFrom(label.End)
 	window := windows.Span{After: label.Start, Until: label.End}
 	return windows.Between(min(out.grid.EndFrom(window.First()), last), last)
 }
@@ -259,14 +264,28 @@ func (r *repair) deviceOfEarlier(t *topic, label *rowid.Label) (device string) {
 	return device
 }
 
+// mayForce reports whether the owner's consent withdraws an incomplete earlier row, although a sink may have a complete
+// version that has counted lost late readings. The same consent withdraws such a version from the table.
+//
+// The withdrawal is complete, or the sink would count the readings twice. It would therefore hide an incomplete
+// successor with the same identity, so the row must have another window than its successors.
+func (t *topic) mayForce(label *rowid.Label) bool {
+	return label.Incomplete && !slices.ContainsFunc(t.outputs, func(out *output) bool { return out.hasWindowOf(label) })
+}
+
 // obstacleTo returns what keeps a successor of an earlier row from being added, or nil.
 func (r *repair) obstacleTo(t *topic, earlier *row) *obstacle {
+	mayForce := t.mayForce(&earlier.label)
+	isForced := mayForce && r.piece.Force
+
 	forbids := func(o *obstacle) bool {
 		switch o.kind {
-		case missingInput, incompleteSource: // the successors would count less than the earlier row
+		case missingInput: // the successors would count less than the earlier row
 			return true
+		case incompleteSource: // likewise, unless the earlier row is incomplete too
+			return !isForced
 		case lostRows: // a sink may still have a complete version of the earlier row
-			return earlier.label.Incomplete
+			return earlier.label.Incomplete && !isForced
 		case laterLoss: // the successors would lack a reading that the earlier row may have counted
 			return o.mayBeCountedIn(earlier)
 		case earlierRow: // counts only if nothing else does
@@ -289,7 +308,11 @@ func (r *repair) obstacleTo(t *topic, earlier *row) *obstacle {
 			return &obstacle{cause: causeOf(missingInput, reasons.OtherShape)}
 		}
 		if o := out.obstacles.find(device, ends, forbids); o != nil {
-			return o
+			found := *o
+			if mayForce && (o.kind == lostRows || o.kind == incompleteSource) { // so the warning advises --force
+				found.reason.Late = reasons.LateCounted
+			}
+			return &found
 		}
 		indirect = cmp.Or(indirect, out.obstacles.find(device, ends, func(o *obstacle) bool { return o.kind == earlierRow }))
 	}

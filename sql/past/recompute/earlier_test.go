@@ -149,6 +149,24 @@ func TestARowOfAnotherShapeStaysIfASuccessorLacksInput(t *testing.T) {
 	}
 }
 
+func TestForceWithdrawsARowOfAnotherWindowThatMayLackLateReadings(t *testing.T) {
+	before, after, gap := sums(byHour), sums(byDay), lost(99.2, 99.7, "")
+	before.Repair, after.Repair, gap.GoneBy = hour(200)-t0, hour(200)-t0, gap.Arrived.ToMillis()
+	r := newRig(t)
+	r.Losses[history.Devices] = []history.Loss{gap}
+	r.store(hourly(2, "a")...)
+	r.expect(before, hours(1, 2), "+2 ~0 -0 =0, kept 0 in 100..100")
+
+	piece := requested(1, 24)
+	if o := r.run(r.compile(after), piece); o.Withdrawn > 0 || len(o.Kept) != 1 || !o.Kept[0].Reason.NeedsForce() {
+		t.Errorf("without force, the outcome is %+v", o)
+	}
+
+	piece.Force = true
+	r.expect(after, piece, "+1 ~0 -2 =0, kept 0 in 120..120")
+	r.expectIncomplete("output", true, true, false, false, true)
+}
+
 func TestTheSearchForEarlierRowsReadsNoRowsOfTheCurrentQuery(t *testing.T) {
 	d := sums(byHour)
 	r := started(t, d, hourly(6, "a"))
