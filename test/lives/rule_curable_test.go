@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/gemello/gemello/test/lives/model"
 )
 
 // checkCurable checks the doubts that are left after all advised commands. The check of Honest has
@@ -13,6 +15,10 @@ import (
 func (l *life) checkCurable(left []doubt) {
 	for _, d := range left {
 		if hasInput := d.reading != nil || d.row.HasInput(time.Now()); !hasInput {
+			continue
+		}
+
+		if d.row != nil && l.isHeldByOldRow(d.row) {
 			continue
 		}
 
@@ -30,6 +36,12 @@ func (l *life) checkCurable(left []doubt) {
 		d.Text = fmt.Sprintf("after the advised commands, %s; its query still warns with %v", d.Text, d.codes)
 		l.find(d.finding)
 	}
+}
+
+// isHeldByOldRow reports whether the row's table has a row that holds it: see [model.Past.IsHeldBy].
+func (l *life) isHeldByOldRow(row *model.Past) bool {
+	rows := l.queryTable(row.Pipeline.Name, l.allEnds(), "").Rows
+	return slices.ContainsFunc(rows, func(old resultRow) bool { return row.IsHeldBy(old.key(), time.Now()) })
 }
 
 // acceptTheRest accepts the rows that no command could compute, and checks that this ends all of their warnings.

@@ -316,6 +316,22 @@ func (p Past) HadExpiredAt(t time.Time) bool {
 	return p.Pipeline.Input(p.Window).From.Add(keeps - margin).Before(t)
 }
 
+// IsHeldBy reports whether a row from before a change of the window must stay, and so keeps this row as it is. Such a row
+// goes only when all windows that replace it can be computed, and none of those is added beside it.
+func (p Past) IsHeldBy(old Key, now time.Time) bool {
+	size := p.Pipeline.Window
+	if old.Window == WindowOf(old.Window.To, size) || !old.Window.Overlaps(p.Window) || !p.Concerns(old.Group) {
+		return false
+	}
+
+	for w := WindowOf(old.Window.From.Add(1), size); w.Overlaps(old.Window); w = WindowOf(w.To.Add(1), size) {
+		if !p.PastOf(p.Pipeline.Name, Key{old.Group, w}).HasInput(now) {
+			return true
+		}
+	}
+	return false
+}
+
 // HasInput reports whether all of the row's input still exists.
 func (p Past) HasInput(now time.Time) bool {
 	isGone := func(r Reading) bool { return !r.Erased && !r.Exists() } // --force does without erased readings
@@ -327,10 +343,6 @@ func (p Past) HasInput(now time.Time) bool {
 		return isLoss && reach.Overlaps(p.Pipeline.Input(p.Window))
 	}
 
-	// A row from before a change of the window goes only when the window around it can be computed.
-	successor := p
-	successor.Window = WindowOf(p.Window.To.Add(-time.Millisecond), p.Pipeline.Window)
-
-	meetsLoss := slices.ContainsFunc(p.Hub.Events, overlapsGap) || len(p.Events(Resumed))+len(successor.Events(Resumed)) > 0
+	meetsLoss := slices.ContainsFunc(p.Hub.Events, overlapsGap) || len(p.Events(Resumed)) > 0
 	return !p.HadExpiredAt(now) && !slices.ContainsFunc(p.Readings(), isGone) && !meetsLoss
 }
