@@ -21,14 +21,16 @@ func (r Reading) IsVoided() bool {
 
 // Edit applies the reading's corrections to what a type makes of it.
 func (r Reading) Edit(v Value) Value {
+	read := v // each correction is about the driver's value, and the last one wins
+
 	for _, c := range r.Corrections {
-		isRenamed := v.Field != c.Field && v.Energy.Valid
+		isRenamed := read.Field != c.Field && read.Energy.Valid
 
 		switch {
 		case c.Field == "":
 		case !isRenamed:
 			v.Field, v.Energy = c.Field, c.Value
-		case v.Energy == c.Was:
+		case read.Energy == c.Was:
 			v.Energy = c.Value
 		default: // the unit may have changed with the name
 			v.Energy = Number{}
