@@ -7,16 +7,27 @@ import (
 )
 
 // rest gives the hub two minutes without input, and then checks the rules. Every life ends with a rest.
-type rest struct{}
+type rest struct {
+	Files bool // afterwards, the owner merges the history's files, and another program reads them
+}
 
-func (rest) pick(*dice) []action { return []action{rest{}} }
+// In a cluster, reading the files takes as long as eight rests, so it is rarer.
+func (rest) pick(d *dice) []action { return []action{rest{Files: d.chance(1 + d.Nodes)}} }
 
-func (rest) do(l *life) {
+func (a rest) do(l *life) {
 	doubts := l.restAndCheck()
-	if l.Owner == careless {
-		return
+	if l.Owner != careless {
+		l.cure(doubts)
 	}
 
+	// This comes last, so that the other checks meet tables with only a part of their rows in files.
+	if a.Files {
+		l.checkFiles()
+	}
+}
+
+// cure follows the hub's advice about some doubts, and checks that they end.
+func (l *life) cure(doubts []doubt) {
 	// A remedy can bring another warning to light, whose advice the owner follows too.
 	followed := map[action]int{}
 	for l.followAdvice(doubts, followed) {

@@ -92,8 +92,7 @@ func (a restore) gapBegins(l *life, b *savedBackup) time.Time {
 func (l *life) prepareMove() *savedBackup {
 	l.endTrouble()
 	if l.hasSeparateLog() {
-		l.note("POST /api/v1/history/flush")
-		l.post("/history/flush", nil, nil)
+		flush{}.do(l)
 	}
 
 	b := l.writeBackup("move")

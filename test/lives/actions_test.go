@@ -64,6 +64,8 @@ func actionKinds() []actionKind {
 		{"backdate", 4, backdate{}},
 		{"set-tariff", 2, setTariff{}},
 		{"erase", 2, erase{}},
+		{"flush", 3, flush{}},
+		{"topic-history", 3, topicHistory{}},
 		{"apply-actor", 1, applyActor{}},
 		{"delete-actor", 1, deleteActor{}},
 		{"apply-rule", 1, applyRule{}},
@@ -83,6 +85,7 @@ func actionKinds() []actionKind {
 		{"cut", 4, cut{}},
 		{"stop-log", 3, stopLog{}},
 		{"add-partitions", 2, addPartitions{}},
+		{"damage-file", 3, damageFile{}},
 	}
 }
 

@@ -103,7 +103,7 @@ func live(s story.Story, o lifeOptions, report func(verdict)) {
 
 	l.note("after the last action, the open windows close")
 	l.letWindowsClose()
-	rest{}.do(l)
+	rest{Files: l.Nodes == 1}.do(l)
 	l.checkQuiet()
 	l.end(nil)
 }

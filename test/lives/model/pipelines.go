@@ -72,6 +72,9 @@ type Table struct {
 	Keeps   time.Duration
 	Last    Pipeline  // the newest definition, also if the pipeline was deleted
 	Deleted time.Time // when the pipeline was last deleted
+
+	// HasHistory says that the topic's files may be the only copy of some rows. Rows are judged only for Keeps anyway.
+	HasHistory bool
 }
 
 // keepsWithRepair is the retention of a topic that a pipeline with repair has created.
@@ -111,6 +114,13 @@ func (h *Hub) Delete(name string, now time.Time) {
 	table.Deleted = now
 	h.Tables[name] = table
 	delete(h.Pipelines, name)
+}
+
+// SetHistory gives a table a history, or takes it away.
+func (h *Hub) SetHistory(name string, on bool) {
+	table := h.Tables[name]
+	table.HasHistory = on
+	h.Tables[name] = table
 }
 
 // Repair notes that the owner has asked to repair the windows that begin in a range. With presentTwins,
