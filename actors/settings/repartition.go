@@ -42,6 +42,8 @@ func CheckRepartition(key string) error {
 		// Every restore removes the rule's offsets, see Restored.
 	case "default-history", "topic-history":
 		// The positions of a history are in its manifest, and are bound to the IDs of topics as well.
+	case "topic-mirror":
+		// The files of a result topic are written again after every restore.
 	case "history-deleted", HistoryEdited:
 		// A deletion names a time, and no offset.
 	case "history-corrected", "history-change":
