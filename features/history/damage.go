@@ -99,11 +99,13 @@ func (k *keeper) resolved(ctx context.Context, file string, f finding) bool {
 // because reading a file can take long.
 func (k *keeper) inspect(ctx context.Context) {
 	var listed time.Time
+	var turn int
 	for pause.Tick(ctx, watchInterval) {
 		k.damage.recheck(ctx, k.resolved)
 		if k.recording() && time.Since(listed) >= inspectInterval {
 			k.readSources(ctx)
-			listed = time.Now()
+			k.inspectMirrors(ctx, k.someMirrors(turn))
+			listed, turn = time.Now(), turn+1
 		}
 	}
 }

@@ -97,6 +97,10 @@ func (k *keeper) tryFlush(ctx context.Context, r *flushRequest) (added int64, er
 		return k.recorder.Undo(ctx, r.ID, r.Undo)
 	}
 
+	if r.Merge { // the caller is about to read the files
+		k.inspectMirrors(ctx, k.mirroredTopics())
+	}
+
 	// A pipeline may have just been applied.
 	if err := k.tendMirrors(ctx); err != nil {
 		return 0, err

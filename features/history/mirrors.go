@@ -124,6 +124,32 @@ func (k *keeper) discardMirror(topic string) {
 	_ = k.mirrors.Set(ctx, map[string]topics.MirrorState{topic: topics.Discarded}) // the next query tries again
 }
 
+// inspectMirrors discards those of some mirrors that lack files. A query does that too, but other programs would just
+// miss the rows.
+func (k *keeper) inspectMirrors(ctx context.Context, names []string) {
+	for _, topic := range names {
+		// After an error, the next inspection tries again.
+		missing, _ := k.recorder.Missing(ctx, topic)
+		hasVanished, _ := k.recorder.Vanished(ctx, topic)
+
+		if len(missing) > 0 || hasVanished {
+			k.discardMirror(topic)
+		}
+	}
+}
+
+// someMirrors returns the mirrors for one periodic inspection. A bucket charges for each listing, so the mirrors of a
+// large hub take turns.
+func (k *keeper) someMirrors(turn int) []string {
+	const perTurn = 8
+
+	groups := slices.Collect(slices.Chunk(k.mirroredTopics(), perTurn))
+	if len(groups) == 0 {
+		return nil
+	}
+	return groups[turn%len(groups)]
+}
+
 // readMirrors returns the size of all mirrors. It leaves out those whose manifests cannot be read in time.
 func (k *keeper) readMirrors(ctx context.Context) (all statusapi.Results) {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
