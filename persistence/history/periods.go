@@ -7,6 +7,9 @@ import (
 	"github.com/gemello/gemello/windows"
 )
 
+// StartName and EndName are SQL's names for the edges of a row's window.
+const StartName, EndName = "$start", "$end"
+
 // Periods describes the columns of a file in which all rows have a label. The manifest stores it, so a query can
 // rule out the file without opening it.
 type Periods struct {

@@ -44,7 +44,8 @@ func meters(t *testing.T, seed uint64) *files {
 
 			for range 1 + r.IntN(8)/7 {
 				row := history.Row{Key: fmt.Appendf(nil, "d%d", d), Time: measured, Offset: offset, Body: []byte(body)}
-				if offset++; r.IntN(6) == 0 {
+				offset++
+				if r.IntN(6) == 0 {
 					row.Time += r.Int64N(30) * hour
 				}
 				row.Properties = fmt.Appendf(nil, `{"iothub-creation-time-utc":"%sZ"}`, isoTime(measured))

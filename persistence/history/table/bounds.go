@@ -2,7 +2,6 @@ package table
 
 import (
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -32,7 +31,7 @@ func (t *Table) boundedEnds() windows.Span {
 
 // edgeOf reports which edge of the window a column is in all files that tell.
 func (t *Table) edgeOf(column string) (isStart, isEnd bool) {
-	isStart, isEnd = column == syntax.StartColumn, column == syntax.EndColumn
+	isStart, isEnd = column == history.StartName, column == history.EndName
 
 	isFirst := true
 	for _, p := range t.Parts {
