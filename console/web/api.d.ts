@@ -1843,6 +1843,12 @@ export interface components {
             /** @description The setting `history.max_bytes`. */
             maxBytes: number;
             sources: components["schemas"]["HistorySource"][];
+            /** @description The files of the result topics that have no history. They do not count towards `maxBytes`. */
+            results?: {
+                topics: number;
+                rows: number;
+                bytes: number;
+            };
             problems: components["schemas"]["HistoryProblem"][];
         };
         HistorySource: {
