@@ -41,13 +41,33 @@ func (s *blockStore) put(data []byte) (block, error) {
 	b := block{length: len(data)}
 	file, err := s.allocate(&b)
 	if err == nil && file == nil {
-		b.data = slices.Clone(data)
+		b.data = cloneBlock(data)
 	} else if err == nil {
 		if _, err = file.WriteAt(data, b.offset); err != nil {
 			err = fmt.Errorf("cannot write the query's temporary file: %w", err)
 		}
 	}
 	return b, err
+}
+
+// fullBlock has room for a block that is full and not compressed, unless its last entry is large.
+type fullBlock [blockBytes + 8<<10]byte
+
+// spareBlocks has the memory of blocks that have been read. A long query writes far more blocks than it holds at once.
+var spareBlocks = sync.Pool{New: func() any { return new(fullBlock) }}
+
+func cloneBlock(data []byte) []byte {
+	if len(data) < blockBytes || len(data) > len(fullBlock{}) {
+		return slices.Clone(data)
+	}
+	return append(spareBlocks.Get().(*fullBlock)[:0], data...)
+}
+
+// recycleBlock takes the memory of a block that nothing points to.
+func recycleBlock(data []byte) {
+	if cap(data) == len(fullBlock{}) {
+		spareBlocks.Put((*fullBlock)(data[:cap(data)]))
+	}
 }
 
 // isRoomy reports whether the scratch file may grow large, and has taken only a small part of its limit.

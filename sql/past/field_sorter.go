@@ -12,6 +12,7 @@ import (
 type FieldSorter struct {
 	sorter     sorter
 	count      uint64
+	bytes      int64
 	key, value []byte
 }
 
@@ -28,13 +29,18 @@ func (s *FieldSorter) Add(t windows.Tick, key []byte, fields ...[]byte) error {
 	for _, field := range fields {
 		s.value = appendField(s.value, field)
 	}
+
+	// Compression only pays when it keeps the entries off the disk.
+	s.bytes += int64(len(s.key) + len(s.value))
+	s.sorter.codec.raw = s.bytes < s.sorter.codec.store.maxMemory/2
+
 	return s.sorter.add(s.key, s.value)
 }
 
 // Drain calls visit for each entry in order. The arguments are valid only during the call.
 func (s *FieldSorter) Drain(visit func(key []byte, fields [][]byte) error) error {
 	var fields [][]byte
-	return s.sorter.drain(nil, func(key, value []byte) error {
+	split := func(key, value []byte) error {
 		if err := s.sorter.pacer.step(len(value)); err != nil {
 			return err
 		}
@@ -45,7 +51,12 @@ func (s *FieldSorter) Drain(visit func(key []byte, fields [][]byte) error) error
 		}
 		key, _ = cutField(key[timeBytes:])
 		return visit(key, fields)
-	})
+	}
+
+	if len(s.sorter.runs) == 0 { // nothing to merge
+		return s.sorter.emptyBuffer(split)
+	}
+	return s.sorter.drain(nil, split)
 }
 
 // Close removes the scratch file.

@@ -22,6 +22,7 @@ type sortedRun struct {
 	key, value []byte // of the current entry; key is nil before the first entry and after the last
 	rest       []byte // of the current block
 	buf        []byte // holds the current block
+	taken      []byte // holds it instead, if it is not compressed and was in memory
 	rank       int    // among the runs that are being merged; it breaks ties
 }
 
@@ -96,6 +97,8 @@ func (c *codec) nextBlock(r *sortedRun) (err error) {
 	b := r.blocks[0]
 	r.blocks[0], r.blocks = block{}, r.blocks[1:]
 	if r.raw {
+		recycleBlock(r.taken)
+		r.taken = b.data
 		r.rest, err = c.store.take(b, &r.buf)
 		return err
 	}

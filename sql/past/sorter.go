@@ -59,9 +59,14 @@ func (s *sorter) rejects(key []byte) bool { return s.cutoff != nil && bytes.Comp
 // add copies an entry whose key has at least eight bytes.
 func (s *sorter) add(key, value []byte) error {
 	at := len(s.arena)
+	if size := len(key) + len(value); at+size > cap(s.arena) {
+		// append grows a large slice by only a quarter, and would thus copy each entry four times.
+		s.arena = append(make([]byte, 0, at+size+max(min(at, s.room()), 0)), s.arena...)
+	}
+
 	s.arena = append(append(s.arena, key...), value...)
 	s.entries = append(s.entries, entry{binary.BigEndian.Uint64(key), uint32(at), uint32(at + len(key)), uint32(len(s.arena))})
-	if len(s.arena)+len(s.entries)*entryBytes > s.maxBytes*3/4 { // append may have reserved a quarter more
+	if s.room() < 0 {
 		return s.flush()
 	}
 	if int64(len(s.entries)/2) > max(s.keep, 32) {
@@ -69,6 +74,9 @@ func (s *sorter) add(key, value []byte) error {
 	}
 	return nil
 }
+
+// room returns how many more bytes the buffer takes. Its slices may have reserved a quarter more.
+func (s *sorter) room() int { return s.maxBytes*3/4 - len(s.arena) - len(s.entries)*entryBytes }
 
 func (s *sorter) keyOf(e entry) []byte { return s.arena[e.key:e.value] }
 
@@ -104,17 +112,20 @@ func (s *sorter) flush() error {
 	if len(s.entries) == 0 {
 		return nil
 	}
+	return s.write(s.emptyBuffer)
+}
+
+// emptyBuffer removes the entries of the buffer, and calls visit for each of them in order.
+func (s *sorter) emptyBuffer(visit func(key, value []byte) error) error {
 	s.sort()
-	err := s.write(func(add func(key, value []byte) error) error {
-		for _, e := range s.entries {
-			if err := add(s.keyOf(e), s.arena[e.value:e.end]); err != nil {
-				return err
-			}
+	defer func() { s.arena, s.entries = s.arena[:0], s.entries[:0] }()
+
+	for _, e := range s.entries {
+		if err := visit(s.keyOf(e), s.arena[e.value:e.end]); err != nil {
+			return err
 		}
-		return nil
-	})
-	s.arena, s.entries = s.arena[:0], s.entries[:0]
-	return err
+	}
+	return nil
 }
 
 // write adds a run with the entries that fill produces, which must be in order.

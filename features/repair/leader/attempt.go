@@ -44,9 +44,8 @@ type attempt struct {
 	frozenAt   func(device string, at windows.Tick) int64
 
 	took time.Duration
-	// The rows for the next commit, with their size and their numbers.
-	rows   []eventlog.Record
-	bytes  int
+	// The rows for the next commit, and their numbers.
+	rows   pendingRows
 	result schedule.Result
 }
 
@@ -268,16 +267,8 @@ func (a *attempt) add(ctx context.Context, c recompute.Change) error {
 		return nil
 	}
 
-	// The key selects the partition, as for live rows.
-	row := eventlog.Record{Topic: c.Topic, Partition: -1, Key: slices.Clone(c.Key), Value: slices.Clone(c.Value)}
-	row.Headers = make([]eventlog.Header, len(c.Headers))
-	for i, h := range c.Headers {
-		row.Headers[i] = eventlog.Header{Key: h.Key, Value: slices.Clone(h.Value)}
-	}
-	a.rows = append(a.rows, row)
-	a.bytes += eventlog.RecordBytes(&row)
-
-	if a.bytes < maxCommitBytes {
+	a.rows.add(&c)
+	if a.rows.bytes < maxCommitBytes {
 		return nil
 	}
 	return a.worker.during(ctx, a.commit)
@@ -330,7 +321,7 @@ func (a *attempt) passOn(found map[string]recompute.Findings) {
 func (a *attempt) commit() error {
 	w := a.worker
 	w.ledger.Count(a.piece, a.result)
-	if err := w.save(a.rows); err != nil {
+	if err := w.save(a.rows.records); err != nil {
 		w.noteOutcome(w.name, err)
 		return err
 	}
@@ -338,8 +329,7 @@ func (a *attempt) commit() error {
 		w.metrics.count(w.name, a.result)
 	}
 
-	a.rows = nil
-	a.bytes = 0
+	a.rows.reset()
 	a.result = schedule.Result{}
 	return nil
 }

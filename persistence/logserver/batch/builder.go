@@ -3,6 +3,7 @@ package batch
 import (
 	"encoding/binary"
 	"math/bits"
+	"slices"
 )
 
 // Field is a header of a record.
@@ -68,7 +69,15 @@ func AppendFields[H ~struct {
 	Key   string
 	Value []byte
 }](b []byte, headers []H) []byte {
-	b = binary.AppendVarint(b, int64(len(headers)))
+	const usualLengthBytes = 3
+
+	size := 1
+	for i := range headers {
+		h := Field(headers[i])
+		size += usualLengthBytes + len(h.Key) + len(h.Value)
+	}
+
+	b = binary.AppendVarint(slices.Grow(b, size), int64(len(headers)))
 	for i := range headers {
 		h := Field(headers[i])
 		b = binary.AppendVarint(b, int64(len(h.Key)))
