@@ -19,6 +19,9 @@ type blockStore struct {
 	dir                string
 	maxMemory, maxDisk int64
 
+	// spare has the memory of blocks that have been read. A long query writes far more blocks than it holds at once.
+	spare sync.Pool
+
 	mu     sync.Mutex
 	memory int64
 	file   *os.File
@@ -41,7 +44,7 @@ func (s *blockStore) put(data []byte) (block, error) {
 	b := block{length: len(data)}
 	file, err := s.allocate(&b)
 	if err == nil && file == nil {
-		b.data = cloneBlock(data)
+		b.data = s.clone(data)
 	} else if err == nil {
 		if _, err = file.WriteAt(data, b.offset); err != nil {
 			err = fmt.Errorf("cannot write the query's temporary file: %w", err)
@@ -53,20 +56,22 @@ func (s *blockStore) put(data []byte) (block, error) {
 // fullBlock has room for a block that is full and not compressed, unless its last entry is large.
 type fullBlock [blockBytes + 8<<10]byte
 
-// spareBlocks has the memory of blocks that have been read. A long query writes far more blocks than it holds at once.
-var spareBlocks = sync.Pool{New: func() any { return new(fullBlock) }}
-
-func cloneBlock(data []byte) []byte {
+func (s *blockStore) clone(data []byte) []byte {
 	if len(data) < blockBytes || len(data) > len(fullBlock{}) {
 		return slices.Clone(data)
 	}
-	return append(spareBlocks.Get().(*fullBlock)[:0], data...)
+
+	spare, _ := s.spare.Get().(*fullBlock)
+	if spare == nil {
+		spare = new(fullBlock)
+	}
+	return append(spare[:0], data...)
 }
 
-// recycleBlock takes the memory of a block that nothing points to.
-func recycleBlock(data []byte) {
+// recycle takes the memory of a block that nothing points to.
+func (s *blockStore) recycle(data []byte) {
 	if cap(data) == len(fullBlock{}) {
-		spareBlocks.Put((*fullBlock)(data[:cap(data)]))
+		s.spare.Put((*fullBlock)(data[:cap(data)]))
 	}
 }
 

@@ -97,7 +97,7 @@ func (c *codec) nextBlock(r *sortedRun) (err error) {
 	b := r.blocks[0]
 	r.blocks[0], r.blocks = block{}, r.blocks[1:]
 	if r.raw {
-		recycleBlock(r.taken)
+		c.store.recycle(r.taken)
 		r.taken = b.data
 		r.rest, err = c.store.take(b, &r.buf)
 		return err
