@@ -109,6 +109,10 @@ func (t *tracer) of(x syntax.Expr, q *syntax.Select) trace {
 
 // ofPath traces a name, which may follow the name of a table.
 func (t *tracer) ofPath(path []string, q *syntax.Select) trace {
+	if hasSchema := t.postgres && len(path) == 3; hasSchema {
+		path = path[1:]
+	}
+
 	for _, item := range q.Sources() {
 		if item == nil {
 			continue

@@ -67,7 +67,7 @@ func (t *tracer) checkKeys(q *syntax.Select) {
 		end, start = "time", periodStart
 	}
 	text := end + " is the end of a row's period in " + syntax.Clip(keys[0].Topic) +
-		", so a row that ends at midnight counts for the next day, month or year; group by " + start + " instead"
+		", so a row that ends at midnight counts for the next day, month or year; group by " + start + " instead, in the time zone of the pipeline"
 	t.out.DailyGroups = append(t.out.DailyGroups, DailyGroup{keys[0].Topic, syntax.WarningAt(keys[0].at, text)})
 }
 

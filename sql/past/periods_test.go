@@ -77,10 +77,11 @@ func TestGroupingTheEndsOfPeriodsIntoDaysGetsANotice(t *testing.T) {
 			"SELECT SUM(n) FROM devices GROUP BY date_trunc('day', $time)": false,
 		},
 		"group by period_start": {
-			"SELECT date_trunc('month', time), sum(n) FROM daily GROUP BY 1":                       true,
-			"SELECT time::date AS day, sum(n) FROM daily GROUP BY day":                             true,
-			"SELECT sum(n) FROM (SELECT to_char(time, 'YYYY-MM') AS m, n FROM daily) s GROUP BY m": true,
-			"SELECT count(*) FROM daily d JOIN alerts a USING (k) GROUP BY d.time::date":           true,
+			"SELECT date_trunc('month', time), sum(n) FROM daily GROUP BY 1":                            true,
+			"SELECT time::date AS day, sum(n) FROM daily GROUP BY day":                                  true,
+			"SELECT sum(n) FROM (SELECT to_char(time, 'YYYY-MM') AS m, n FROM daily) s GROUP BY m":      true,
+			"SELECT count(*) FROM daily d JOIN alerts a USING (k) GROUP BY d.time::date":                true,
+			`SELECT sum(n) FROM "public"."daily" GROUP BY date_trunc('month', "public"."daily"."time")`: true,
 
 			sum + "extract(year FROM time)":                         true,
 			sum + "date_bin('7 days', time, '2026-01-01')":          true,

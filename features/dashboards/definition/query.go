@@ -132,5 +132,5 @@ func TimeColumn(q *past.Query, postgres bool) (string, error) {
 	if postgres {
 		return "", errors.New("a time series needs a column with a time; select and group by time_bucket(@bucket * interval '1 second', time)")
 	}
-	return "", errors.New("a time series needs a column with a time; select System.Timestamp() AS time, and group by TumblingWindow(second, @bucket)")
+	return "", errors.New("a time series needs a column with a time; select System.Timestamp() AS time, and group by TumblingWindow(second, @bucket), or select $start from a result topic")
 }
