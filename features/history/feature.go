@@ -107,6 +107,9 @@ func open(p *hub.Parts, exports *Exports, needs Needs, adapt func(*recorder.Opti
 	rewriting.Reader, rewriting.Pace = queries.Reader, queries.Budget.Pace
 	rewriting.Facts, rewriting.Announce = witness.Store{Settings: p.Actors.SharedSettings()}, rewriting.announce
 	rewriting.amendments = newAmendments(p, needs, queries, rewriting)
+	if edit.keeper != nil {
+		edit.keeper.fileCorrections = rewriting.amendments.FileNow
+	}
 	edit.reader, edit.corrections, edit.types = queries.Reader, rewriting.corrections, needs.Types
 
 	hooks.Calls = append(calls(p.Node, edit.keeper), queries.Running.Calls()...)
@@ -140,7 +143,13 @@ func openKeeper(p *hub.Parts, needs Needs, registry *topics.Registry, deleted *d
 	o := recorder.Options{
 		Log: p.Log, Hub: p.Config.Hub, Store: k.store, Sources: k.sourcesWithMirrors, Deleted: deleted.Known, MaxBytes: int64(p.Config.History.MaxBytes),
 		Announce: k.announceImport, Overlay: rewriting.correctCopy, Facts: witness.Store{Settings: p.Actors.SharedSettings()}.Load,
-		Commits: needs.Commits, Declared: needs.Fields, Shared: p.OtherNodes != nil, BufferBytes: memoryShare(p), Logger: p.Logger, Registerer: p.Registerer,
+		Commits: needs.Commits, Shared: p.OtherNodes != nil, BufferBytes: memoryShare(p), Logger: p.Logger, Registerer: p.Registerer,
+		Declared: func(source string) []history.Field {
+			if source == history.Devices {
+				return needs.Fields()
+			}
+			return resultFields(p, source)
+		},
 	}
 	if adapt != nil {
 		adapt(&o)

@@ -99,6 +99,9 @@ func (k *keeper) tryFlush(ctx context.Context, r *flushRequest) (added int64, er
 
 	if r.Merge { // the caller is about to read the files
 		k.inspectMirrors(ctx, k.mirroredTopics())
+		if err := k.fileCorrections(ctx); err != nil {
+			return 0, err
+		}
 	}
 
 	// A pipeline may have just been applied.

@@ -51,6 +51,9 @@ type keeper struct {
 	flushes  flushes
 	reading  *share.Pool // limits the calls of readSources
 
+	// fileCorrections makes the files follow the corrections of readings now.
+	fileCorrections func(context.Context) error
+
 	role   *lead.Role
 	shared atomic.Bool // all nodes are known to use the same location
 	ran    bool        // run has been called, so the node did not fail to start

@@ -8,10 +8,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/features/history/recorder"
 	"github.com/gemello/gemello/features/history/statusapi"
 	"github.com/gemello/gemello/features/history/topics"
+	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
 )
 
 // discardTimeout bounds the wait of a query that has found a damaged file of a mirror.
@@ -128,11 +131,11 @@ func (k *keeper) discardMirror(topic string) {
 // miss the rows.
 func (k *keeper) inspectMirrors(ctx context.Context, names []string) {
 	for _, topic := range names {
-		// After an error, the next inspection tries again.
-		missing, _ := k.recorder.Missing(ctx, topic)
+		// After any other error, the next inspection tries again.
+		missing, err := k.recorder.Missing(ctx, topic)
 		hasVanished, _ := k.recorder.Vanished(ctx, topic)
 
-		if len(missing) > 0 || hasVanished {
+		if len(missing) > 0 || hasVanished || errors.Is(err, manifest.ErrDamaged) {
 			k.discardMirror(topic)
 		}
 	}
@@ -148,6 +151,26 @@ func (k *keeper) someMirrors(turn int) []string {
 		return nil
 	}
 	return groups[turn%len(groups)]
+}
+
+// resultFields returns those columns of the windows in a topic whose type the query decides. So an edit that changes
+// the type of a column also changes it in the files.
+func resultFields(p *hub.Parts, topic string) (fields []history.Field) {
+	types := map[windows.Kind]history.FieldType{
+		windows.Bigint: history.Integer, windows.Float: history.Number,
+		windows.String: history.Text, windows.Datetime: history.Text, windows.Bit: history.Boolean,
+	}
+
+	for _, q := range p.Actors.Catalog.QueriesInto(topic) {
+		if !q.FollowsWindow() {
+			continue
+		}
+
+		for _, c := range q.OutputColumns() {
+			fields = append(fields, history.Field{Path: []string{c.Name}, Type: types[c.Kind]})
+		}
+	}
+	return fields
 }
 
 // readMirrors returns the size of all mirrors. It leaves out those whose manifests cannot be read in time.

@@ -1,9 +1,12 @@
 package node
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/parquet-go/parquet-go"
 
 	"github.com/gemello/gemello/features/history/statusapi"
 	"github.com/gemello/gemello/hub/hubtest"
@@ -51,6 +54,19 @@ func TestTheFilesOfAResultTopicFollowTheTopic(t *testing.T) {
 	}
 	wantMirror("after the loss of the folder")
 
+	manifests, _ := filepath.Glob(filepath.Join(folder, "_manifests", "*"))
+	for _, name := range manifests {
+		if err := os.WriteFile(name, []byte("damaged"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	wantMirror("after damage to the manifests")
+
+	if err := os.RemoveAll(filepath.Join(folder, "_manifests")); err != nil {
+		t.Fatal(err)
+	}
+	wantMirror("after the loss of the manifests")
+
 	n.Must("PATCH", "/topics/hourly", `{"history":"30d"}`)
 	if s := merge(); s.Results.Topics != 0 || len(s.Sources) != 2 || s.Sources[1].Rows != 2 {
 		t.Errorf("with a history, the status is %+v", s)
@@ -68,4 +84,39 @@ func TestTheFilesOfAResultTopicFollowTheTopic(t *testing.T) {
 	hubtest.Eventually(t, "the end of the files", func() bool {
 		return merge().Results.Topics == 0 && len(parquetFiles(t, folder)) == 0
 	})
+}
+
+func TestAnEditChangesTheTypeOfAColumnInTheFiles(t *testing.T) {
+	slowInParallel(t)
+	c := historyConfig(t)
+	n := startRepairNode(t, "a", c, nil)
+	n.Device("d")
+
+	apply := func(expression string) {
+		query := "SELECT deviceId, " + expression + " AS n INTO hourly FROM devices TIMESTAMP BY t GROUP BY deviceId, TumblingWindow(hour, 1)"
+		n.Must("PUT", "/pipelines/hourly", fmt.Sprintf(`{"query":%q,"delay":"1s","repair":"5d"}`, query))
+	}
+	currentRows := func() string {
+		n.Must("POST", "/history/flush?merge=true", "")
+		files, _ := filepath.Glob(filepath.Join(c.Data, "history", "topics", "hourly", "date=*", "*.parquet"))
+
+		var text string
+		for _, file := range files {
+			rows, _ := parquet.ReadFile[any](file) // a merge may have replaced the file
+			for _, r := range rows {
+				if row := r.(map[string]any); row["current"] == true {
+					text += fmt.Sprintf("%#v", row["fields"].(map[string]any)["n"])
+				}
+			}
+		}
+		return text
+	}
+
+	apply("AVG(n) / 2")
+	n.sendLate(3, 5)
+	hubtest.Eventually(t, "the number", func() bool { return currentRows() == "2.5" })
+
+	apply("CONCAT('n', MAX(n))")
+	n.requestRepair("hourly")
+	hubtest.Eventually(t, "the text", func() bool { return currentRows() == `"n5"` })
 }

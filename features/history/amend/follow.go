@@ -88,6 +88,20 @@ func (s *Service) follow(ctx context.Context) error {
 	return errors.Join(err, s.file(ctx, unfiled))
 }
 
+// FileNow makes the files follow all announced changes, without waiting for a pause. Only the history's leader may call it.
+func (s *Service) FileNow(ctx context.Context) error {
+	set, err := s.Store.Known()
+	if err != nil {
+		return err
+	}
+
+	unfiled := slices.DeleteFunc(slices.Clone(set.Changes()), func(c corrections.Change) bool { return !c.Announced })
+	if len(unfiled) == 0 {
+		return nil
+	}
+	return s.file(ctx, unfiled)
+}
+
 // file takes step 3, for one day of arrival at a time, because merges and imports wait meanwhile.
 func (s *Service) file(ctx context.Context, changes []corrections.Change) error {
 	devicesOf := map[int64][]string{} // by the day's first millisecond

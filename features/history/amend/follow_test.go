@@ -173,6 +173,16 @@ func TestTheLeaderCompletesACorrectionThatItsNodeHasLeft(t *testing.T) {
 	}
 }
 
+func TestAFlushFilesACorrectionAtOnce(t *testing.T) {
+	r := newRig(t, `{"a":1}`, `{"a":900}`)
+	r.voidLast()
+	r.must(r.FileNow(t.Context()))
+
+	if set, _ := r.Store.Known(); len(r.filed) != 1 || len(set.Changes()) > 0 {
+		t.Errorf("the flush has filed %v, and left %v", r.filed, set.Changes())
+	}
+}
+
 func TestACorrectionExpiresOnlyAfterItsReadings(t *testing.T) {
 	r := newRig(t, `{"a":900}`)
 	id := r.voidLast()

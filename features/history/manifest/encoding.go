@@ -10,7 +10,8 @@ import (
 const version = 1
 
 var (
-	errDamaged = errors.New("the manifest is damaged")
+	// ErrDamaged means that a manifest has other bytes than its writer gave it.
+	ErrDamaged = errors.New("the manifest is damaged")
 	errVersion = errors.New("a newer version of gemello wrote the manifest; upgrade this node")
 )
 
@@ -33,22 +34,22 @@ func Encode(m *Manifest) ([]byte, error) {
 func decode(data []byte) (*Manifest, error) {
 	var e envelope
 	if err := json.Unmarshal(data, &e); err != nil {
-		return nil, fmt.Errorf("%w: %w", errDamaged, err)
+		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
 	if e.Version > version {
 		return nil, errVersion
 	}
 	if e.Version != version || crc32.ChecksumIEEE(e.Manifest) != e.Checksum {
-		return nil, fmt.Errorf("%w: its checksum is wrong", errDamaged)
+		return nil, fmt.Errorf("%w: its checksum is wrong", ErrDamaged)
 	}
 	var m Manifest
 	if err := json.Unmarshal(e.Manifest, &m); err != nil {
-		return nil, fmt.Errorf("%w: %w", errDamaged, err)
+		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
 	for _, f := range m.Files {
 		// The name must not lead a reader to the files of another source.
 		if _, ok := ParseFileName(f.Name); !ok {
-			return nil, fmt.Errorf("%w: %.100q is not the name of a history file", errDamaged, f.Name)
+			return nil, fmt.Errorf("%w: %.100q is not the name of a history file", ErrDamaged, f.Name)
 		}
 	}
 	return &m, nil

@@ -56,7 +56,7 @@ func TestNoChangedBitChangesAManifestUnnoticed(t *testing.T) {
 	m := example()
 	m.Files[0].Name = "../../devices/" + m.Files[0].Name
 	data, _ = Encode(m)
-	if _, err := decode(data); !errors.Is(err, errDamaged) {
+	if _, err := decode(data); !errors.Is(err, ErrDamaged) {
 		t.Errorf("a file of another source gives %v", err)
 	}
 }

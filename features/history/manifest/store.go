@@ -74,7 +74,7 @@ func (s *Store) Load(ctx context.Context, source string) (m *Manifest, newest st
 		}
 		newest = names[len(names)-1]
 		m, err = s.read(ctx, source, newest)
-		if errors.Is(err, errDamaged) && len(names) > 1 {
+		if errors.Is(err, ErrDamaged) && len(names) > 1 {
 			if previous, err := s.read(ctx, source, names[len(names)-2]); err == nil {
 				return previous, newest, nil
 			}
@@ -83,7 +83,7 @@ func (s *Store) Load(ctx context.Context, source string) (m *Manifest, newest st
 			break
 		}
 	}
-	if errors.Is(err, errDamaged) {
+	if errors.Is(err, ErrDamaged) {
 		err = fmt.Errorf("%w; restore the file from a backup, or move the folder %s away to begin a new history", err, s.Locate(source, ""))
 	}
 	if err != nil {
@@ -142,7 +142,7 @@ func (s *Store) read(ctx context.Context, source, name string) (*Manifest, error
 	case m.Source != source: // some file systems ignore the case of names
 		return nil, fmt.Errorf("the folder has the history of %.250q, so it cannot also hold the history of %q", m.Source, source)
 	case m.Name() != name:
-		return nil, fmt.Errorf("%w: it was renamed", errDamaged)
+		return nil, fmt.Errorf("%w: it was renamed", ErrDamaged)
 	}
 	s.remember(m)
 	return m, nil

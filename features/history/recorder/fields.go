@@ -18,8 +18,8 @@ func (s *session) planColumns(f *manifest.File, sample *shred.Sample) shred.Plan
 	sample.OfResults = f.ByPeriod
 	plan := shred.Plan{Topic: s.source != history.Devices}
 	var declared []history.Field
-	if !plan.Topic && s.o.Declared != nil {
-		declared = s.o.Declared()
+	if s.o.Declared != nil {
+		declared = s.o.Declared(s.source)
 	}
 	_, uptime := s.clock()
 	s.mu.Lock()
@@ -30,7 +30,12 @@ func (s *session) planColumns(f *manifest.File, sample *shred.Sample) shred.Plan
 
 // writeRows is writeFile for the rows of a buffer.
 func (s *session) writeRows(ctx context.Context, f *manifest.File, rows *rowfile.Buffer) error {
-	return s.writeFile(ctx, f, func(w io.Writer) (rowfile.Summary, error) { return rows.WriteWith(w, s.planColumns(f, rows.Sample())) })
+	sample := rows.Sample
+	if f.ByPeriod { // a result needs its column even if only one row has a value
+		sample = rows.Census
+	}
+
+	return s.writeFile(ctx, f, func(w io.Writer) (rowfile.Summary, error) { return rows.WriteWith(w, s.planColumns(f, sample())) })
 }
 
 // writeMerged is writeFile for the rows of some files.

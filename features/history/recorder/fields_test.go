@@ -59,7 +59,7 @@ func (r *rig) finishedCounts() (all []int64) {
 func TestCopiesMergesImportsAndPurgesWriteColumns(t *testing.T) {
 	r := newEditRig(t)
 	n := r.node(r.withDeletions, func(o *Options) {
-		o.Declared = func() []history.Field { return []history.Field{{Path: []string{"count"}, Type: history.Integer}} }
+		o.Declared = func(string) []history.Field { return []history.Field{{Path: []string{"count"}, Type: history.Integer}} }
 	})
 	n.wantFields("[]")
 	r.sendJSON("d1", `{"count":1,"t":20}`, `{"count":2,"t":21}`)
@@ -140,7 +140,7 @@ func TestADeclaredTypeReplacesTheTypeInAllFiles(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, 1)
 	var declared []history.Field
-	n := r.node(func(o *Options) { o.Declared = func() []history.Field { return declared } })
+	n := r.node(func(o *Options) { o.Declared = func(string) []history.Field { return declared } })
 
 	sendDay := func(body string) {
 		for range 20 {

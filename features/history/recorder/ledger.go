@@ -17,6 +17,8 @@ type entry struct {
 	Number  int64 `json:"number"`
 	// Location is where the source has had files, or empty if it has none.
 	Location string `json:"location,omitempty"`
+	// Mirror says that those files only repeat the log.
+	Mirror bool `json:"mirror,omitempty"`
 }
 
 // ledger hands out the numbers of a source's manifests, to the newest writer only. A nil ledger

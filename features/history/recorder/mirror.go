@@ -68,6 +68,20 @@ func isCrowded(m *manifest.Manifest, view *logsource.View) bool {
 	return len(m.Files)+maxDays > maxFiles || len(m.Files)*len(view.Ranges) > maxMirroredOffsets
 }
 
+// loadBase returns the manifest that a new session continues, and the newest name. A mirror that has lost its
+// manifests counts as deleted. Only the ledger can then tell that the files are not the only copy of a history.
+func (s *session) loadBase(ctx context.Context, last entry) (base *manifest.Manifest, newest string, err error) {
+	base, newest, err = s.o.Store.Load(ctx, s.source)
+
+	isLost := errors.Is(err, manifest.ErrDamaged) || (err == nil && base == nil)
+	wasMirror := last.Mirror && last.Location == s.o.Store.Files().Locate("")
+	isFromThisLog := manifest.NumberOf(newest) <= last.Number
+	if isLost && wasMirror && isFromThisLog {
+		return &manifest.Manifest{Deleted: true, Number: last.Number + 1}, newest, nil
+	}
+	return base, newest, err
+}
+
 // mustReplace reports whether a new session cannot continue a mirror. foreign says that another copy of the hub has
 // written the manifest.
 func (s *session) mustReplace(ctx context.Context, m *manifest.Manifest, foreign bool, now int64) bool {

@@ -43,7 +43,7 @@ func (r *Recorder) open(ctx context.Context, source Source, why purpose) (*sessi
 
 func (s *session) takeOver(ctx context.Context, last entry, why purpose) error {
 	store := s.o.Store
-	base, newest, err := store.Load(ctx, s.source)
+	base, newest, err := s.loadBase(ctx, last)
 	if err != nil || base == nil && why == toDelete {
 		return err
 	}

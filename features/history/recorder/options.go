@@ -50,8 +50,8 @@ type Options struct {
 	Sources func() []Source
 	// Deleted returns the deletions of devices as far as this node knows them; nil means that there are none.
 	Deleted func() (deletions.Set, error)
-	// Declared returns the fields of all device types. It may be nil.
-	Declared func() []history.Field
+	// Declared returns the fields of all device types, or the typed columns of a topic's pipelines. It may be nil.
+	Declared func(source string) []history.Field
 	// Facts returns what the hub has noted about a source. It may be nil.
 	Facts func(ctx context.Context, source string) (witness.Facts, error)
 	// Announce is called at least once for each import, when the readers of all nodes can see its rows. imported is

@@ -230,6 +230,23 @@ func TestARepairedDayIsMergedAfterARest(t *testing.T) {
 	}
 }
 
+func TestTheOnlyValueOfAResultIsInTheFiles(t *testing.T) {
+	t.Parallel()
+	r, n := resultsRig(t, Source{Mirror: true})
+
+	var rows []eventlog.Record
+	for i := range 12_000 {
+		row := hourRow(fmt.Sprint("m", i/24), i%24, 5, rowid.Label{Version: 1})
+		if i != 9001 {
+			row.Value = []byte(`{"n":1,"used":null}`)
+		}
+		rows = append(rows, row)
+	}
+	r.append(rows...)
+
+	n.wantOutsideTable(t)
+}
+
 func TestAMirrorBeginsAgainWithItsTopic(t *testing.T) {
 	t.Parallel()
 	r, n := resultsRig(t, Source{Mirror: true})

@@ -138,7 +138,7 @@ func sameFilesOrMore(before, after *manifest.Manifest) bool {
 // publish takes steps 2 and 3 for a manifest that follows the manifest with the name parent.
 func (s *session) publish(ctx context.Context, m *manifest.Manifest, parent string) error {
 	m.Time, m.Uptime = s.clock()
-	e := entry{Number: m.Number}
+	e := entry{Number: m.Number, Mirror: m.Mirror}
 	if len(m.Files) > 0 {
 		e.Location = s.o.Store.Files().Locate("")
 	}

@@ -14,9 +14,14 @@ import (
 const sampleSpots = 32
 
 // Sample returns a sample of the buffer's rows.
-func (b *Buffer) Sample() *shred.Sample {
+func (b *Buffer) Sample() *shred.Sample { return b.sampleOf(shred.SampleRows) }
+
+// Census returns a sample that has all of the buffer's rows.
+func (b *Buffer) Census() *shred.Sample { return b.sampleOf(math.MaxInt64) }
+
+func (b *Buffer) sampleOf(rows int64) *shred.Sample {
 	total := int64(len(b.entries))
-	s, n := new(shred.Sample), min(total, shred.SampleRows)
+	s, n := new(shred.Sample), min(total, rows)
 	var row history.Row
 	for i := range n {
 		// Devices take turns, so a fixed stride could hit the same devices each time.

@@ -24,7 +24,7 @@ const (
 // never change it, but return another registry.
 //
 // A field keeps its type and its spelling for as long as any file has its column. Other programs read many
-// files as one table, and would fail otherwise. Only a device type can change the type, and the files with the
+// files as one table, and would fail otherwise. The exceptions are in [tally.typeFor], and the files with the
 // earlier type are then written again. The hub's own queries do not depend on the registry, because each file
 // describes its columns.
 type Registry []Entry
@@ -47,7 +47,7 @@ type Use struct {
 }
 
 // Choose returns the columns of a file, and the registry after that choice. declared has the fields of
-// device types, and now has the current uptime and manifest number.
+// device types or pipelines, and now has the current uptime and manifest number.
 func (r Registry) Choose(s *Sample, declared []history.Field, now Use) ([]history.Field, Registry) {
 	r = slices.Clone(r)
 	for _, f := range s.candidates(declared) {
@@ -64,24 +64,26 @@ func (r Registry) Choose(s *Sample, declared []history.Field, now Use) ([]histor
 	var choices []choice
 	types := declaredTypes(declared)
 	for i := range r {
-		c, key := choice{Entry: &r[i]}, string(appendKey(nil, r[i].Path))
-		if t := s.tallies[key]; t != nil {
-			// A declared type waits for its first value, so a type without devices does not empty the column.
-			if want := types[key]; want != c.Type && t.fitting[want] > 0 {
+		c, key := choice{Entry: &r[i]}, appendKey(nil, r[i].Path)
+		if t := s.tallies[string(key)]; t != nil {
+			declaredType := types[string(key)]
+			if want := t.typeFor(c.Type, declaredType, s.OfResults); want != c.Type {
 				c.Type, c.Retyped = want, now.Number
 			}
 
 			// If the devices have changed the type, the field's files end without new columns, and so does its type.
 			c.values = t.fitting[c.Type]
-			hasOtherType := 10*c.values < t.values && t.values >= 16
-			if hasOtherType && types[key] != c.Type {
+			if t.hasOtherType(c.Type) && declaredType != c.Type {
 				continue
 			}
 		}
 		if c.values > 0 {
 			c.Seen = now.Seen
 		}
-		if c.Type != 0 && now.Seen-c.Seen <= linger.Milliseconds() {
+
+		// The sample of a merge can miss the only value of a result.
+		isInUse := s.OfResults || now.Seen-c.Seen <= linger.Milliseconds()
+		if c.Type != 0 && isInUse {
 			choices = append(choices, c)
 		}
 	}
@@ -118,7 +120,10 @@ func (s *Sample) candidates(declared []history.Field) (list []candidate) {
 		if c.declared = t.fitting[c.Type] > 0; !c.declared {
 			c.Type = t.usualType()
 		}
-		if c.values = t.fitting[c.Type]; c.values > 0 && (c.declared || !t.isOpaque()) {
+
+		c.values = t.fitting[c.Type]
+		isWanted := c.declared || s.OfResults || !t.isOpaque()
+		if c.values > 0 && isWanted {
 			list = append(list, c)
 		}
 	}

@@ -66,6 +66,29 @@ func TestARareMemberOfResultsHasAColumn(t *testing.T) {
 	}
 }
 
+func TestTheFirstResultsDoNotDecideAType(t *testing.T) {
+	var r Registry
+	for i, step := range []struct{ body, want string }{
+		{`{"v":"unavailable"}`, "v:text"},
+		{`{"v":#}`, "v:number"},
+		{`{"v":"unavailable"}`, ""},
+		{`{"v":9007199254740993}`, "v:integer"},
+		{`{"v":#}`, "v:integer"},
+	} {
+		sample := sampleOf(24, step.body)
+		sample.OfResults = true
+
+		var columns []history.Field
+		columns, r = r.Choose(sample, nil, Use{Number: int64(i)})
+		if describe(columns) != step.want {
+			t.Errorf("step %d has the columns %q, want %q", i, describe(columns), step.want)
+		}
+	}
+	if r.Retyped() != 3 {
+		t.Errorf("the files before the manifest %d are written again, want 3", r.Retyped())
+	}
+}
+
 func TestANameKeepsItsTypeWhileAFileHasItsColumn(t *testing.T) {
 	var r Registry
 	step := func(use Use, want string, n int, bodies ...string) {

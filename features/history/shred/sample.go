@@ -126,6 +126,26 @@ func (t *tally) usualType() history.FieldType {
 	return history.FieldType(slices.Index(t.fitting[:], slices.Max(t.fitting[:])))
 }
 
+// hasOtherType reports whether a column of some type would lack nearly all of many values.
+func (t *tally) hasOtherType(current history.FieldType) bool {
+	return t.values >= 16 && 10*t.fitting[current] < t.values
+}
+
+// typeFor returns the type that an existing column has from now on. declared may be 0.
+func (t *tally) typeFor(current, declared history.FieldType, isResult bool) history.FieldType {
+	switch {
+	case t.fitting[declared] > 0: // a type without devices must not empty the column
+		return declared
+	case declared != 0 || !isResult || !t.hasOtherType(current):
+		return current
+	}
+
+	// The files of results last for years, so a first day of "unavailable" must not decide. A type changes only in
+	// one direction, or writing that day again would change it back.
+	order := []history.FieldType{history.Text, history.Boolean, history.Number, history.Integer}
+	return order[max(slices.Index(order, current), slices.Index(order, t.usualType()))]
+}
+
 // isOpaque reports whether the values are long texts that do not repeat. Their column would be as large
 // as the part of the body that has them, and nobody groups by such texts.
 func (t *tally) isOpaque() bool {
