@@ -187,8 +187,9 @@ func isOccurrences(x syntax.Expr) bool {
 // computes such a mode in one pass, without a valueCounter.
 func (b *binder) isPlainMode(f *syntax.Call) bool {
 	t := b.types[f.Args[0]]
+	isMode := b.postgres && syntax.EqualNames(f.Name, syntax.Mode)
 	isScalar := t.IsNumber() || t.IsText() || t.IsTime()
-	return b.postgres && syntax.EqualNames(f.Name, syntax.Mode) && (isScalar || t == syntax.TypeBoolean)
+	return isMode && (isScalar || t == syntax.TypeBoolean)
 }
 
 // rankByOccurrences turns a call of mode() into the form that the compiler takes for [windows.MostFrequent].

@@ -189,7 +189,8 @@ func (p *columnPlanner) formula(x syntax.Expr) *Formula {
 // tagsTerm returns the term of an expression that is a $tags column, unless the query has an event time other than $time.
 func (p *columnPlanner) tagsTerm(x syntax.Expr) (Term, bool) {
 	ref, isColumn := x.(*syntax.ColumnRef)
-	if !isColumn || ref.Apply > 0 || (p.q.Timestamp != nil && !p.timedByMeasurement) {
+	hasOtherTime := p.q.Timestamp != nil && !p.timedByMeasurement
+	if !isColumn || ref.Apply > 0 || hasOtherTime {
 		return Term{}, false
 	}
 

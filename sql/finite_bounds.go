@@ -106,7 +106,8 @@ func (t *timeConditions) bounded(subject syntax.Expr, op string, bound syntax.Ex
 	clock, member := t.clockOf(source), t.memberOf(source)
 
 	// In a topic, a member of the payload takes the place of a built-in column.
-	isClock := clock == rangeClock || (t.c.q.FromDevices && clock != noClock && clock < rangeClock)
+	isBuiltin := t.c.q.FromDevices && clock != noClock && clock < rangeClock
+	isClock := clock == rangeClock || isBuiltin
 	if !isClock && member == "" {
 		return b
 	}

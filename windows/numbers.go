@@ -30,6 +30,9 @@ func hasBit(set []uint64, i int32) bool { return set[i>>6]>>(i&63)&1 != 0 }
 
 func (n *Numbers) has(i int32) bool { return n.Present == nil || hasBit(n.Present, i) }
 
+// repeatsAt reports whether an integer equals the one before it.
+func (n *Numbers) repeatsAt(i int32) bool { return n.Ints[i] == n.Ints[i-1] && n.has(i-1) }
+
 func (n *Numbers) at(i int32) Value {
 	switch {
 	case n.Kind == String:
@@ -170,8 +173,10 @@ func (c *column) keepNumbers(w []uint64, n *Numbers, r Run, t *texts) {
 		}
 		t.bytes += m.bag.bytes()
 	}
+
+	skipsRepeats := !c.countsRepeats && n.Kind != Float
 	for ; i < r.To; i++ {
-		isRepeat := !c.countsRepeats && n.Kind != Float && i > r.From && n.Ints[i] == n.Ints[i-1] && n.has(i-1)
+		isRepeat := skipsRepeats && i > r.From && n.repeatsAt(i)
 		if n.has(i) && !isRepeat {
 			v := n.at(i)
 			c.keepValue(w, &v, t)

@@ -239,7 +239,8 @@ func (r *pageReader) addRevealing(l *leaf, rows, single *history.RowSet) error {
 // knowsLabel reports whether the query reads the columns of labels, and the page has them without the properties.
 func (r *pageReader) knowsLabel() bool {
 	s := r.w.source
-	return s.labels && r.page.HasPeriods() && (!s.states || r.page.State != "")
+	lacksState := s.states && r.page.State == ""
+	return s.labels && r.page.HasPeriods() && !lacksState
 }
 
 // parse processes a row from its payload.

@@ -22,7 +22,8 @@ func (c *Coder) Parse(l *Label, header, recordKey []byte) error {
 	rest, isKnown := bytes.CutPrefix(header, c.window)
 	field, hasField := bytes.CutPrefix(rest, []byte{separator})
 
-	if isWholeWindow := hasField || len(rest) == 0; isKnown && isWholeWindow && len(c.window) > 0 {
+	isWholeWindow := hasField || len(rest) == 0
+	if isKnown && isWholeWindow && len(c.window) > 0 {
 		group := l.Group
 		*l = c.last
 		l.Group = group

@@ -90,7 +90,9 @@ func (p *periods) addBounds(row []byte) error {
 	start, _ := timeOf(members[syntax.StartColumn])
 	end, isPeriod := timeOf(members[syntax.EndColumn])
 	for name, value := range members {
-		if at, ok := timeOf(value); ok && isPeriod && (at == start || at == end) {
+		at, isTime := timeOf(value)
+		isBound := isTime && (at == start || at == end)
+		if isPeriod && isBound {
 			p.bounds[strings.ToLower(name)] = at == end
 		}
 	}

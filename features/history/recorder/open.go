@@ -47,7 +47,9 @@ func (s *session) takeOver(ctx context.Context, last entry, why purpose) error {
 	if err != nil || base == nil && why == toDelete {
 		return err
 	}
-	if isHistory := base != nil && !base.Deleted && !base.Mirror; isHistory && s.mirror {
+
+	isHistory := base != nil && !base.Deleted && !base.Mirror
+	if isHistory && s.mirror {
 		if why == toDelete {
 			return nil
 		}

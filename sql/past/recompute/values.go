@@ -85,7 +85,8 @@ func (r *repair) eachNumber(t *topic, w *row, visit func(*Total, float64)) {
 	position := -1
 	_ = r.members.Read(w.body, func(name, value, _ []byte) { // a malformed body loses its remaining members
 		position++
-		if isNumber := value[0] == '-' || (value[0] >= '0' && value[0] <= '9'); !isNumber || w.label.Plain.Has(position) {
+		isNumber := value[0] == '-' || (value[0] >= '0' && value[0] <= '9')
+		if !isNumber || w.label.Plain.Has(position) {
 			return
 		}
 
