@@ -54,17 +54,32 @@ func (f *AdminFlags) WarnAboutFilter(ctx context.Context, c *AdminClient, topic,
 	if strings.HasSuffix(topic, "."+eventlog.TopicDeviceLog) {
 		topic = sql.DevicesSource // a condition selects only the telemetry in the device log
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
-	var recent pipelineapi.SourceFields
-	if c.Call(ctx, http.MethodGet, "/topics/"+url.PathEscape(topic)+"/fields", nil, nil, nil, &recent) != nil || recent.Truncated {
-		return
+
+	paths, records := recentFields(ctx, c, topic)
+	if strings.HasSuffix(topic, "."+eventlog.TopicEvents) {
+		// A message reaches this topic shortly after it is acknowledged, so a new field may be on its way.
+		coming, _ := recentFields(ctx, c, sql.DevicesSource)
+		paths = append(paths, coming...)
 	}
-	paths := make([][]string, len(recent.Fields))
-	for i, field := range recent.Fields {
-		paths[i] = field.Path
-	}
-	for _, w := range fields.UnknownInFilter(condition, topic, recent.Records, paths) {
+
+	for _, w := range fields.UnknownInFilter(condition, topic, records, paths) {
 		fmt.Fprintf(f.App.Stderr, "warning: %s\n", printable.Text(w))
 	}
+}
+
+// recentFields returns the paths of the fields in the recent records of a source, and the number of those
+// records. It returns no records if it cannot list all fields.
+func recentFields(ctx context.Context, c *AdminClient, source string) (paths [][]string, records int) {
+	var recent pipelineapi.SourceFields
+	if c.Call(ctx, http.MethodGet, "/topics/"+url.PathEscape(source)+"/fields", nil, nil, nil, &recent) != nil || recent.Truncated {
+		return nil, 0
+	}
+
+	for _, field := range recent.Fields {
+		paths = append(paths, field.Path)
+	}
+	return paths, recent.Records
 }

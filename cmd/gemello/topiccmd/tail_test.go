@@ -70,3 +70,24 @@ func TestTailTakesLongLines(t *testing.T) {
 		t.Errorf("%d bytes of %d", got.Len(), len(long))
 	}
 }
+
+func TestTailWarnsOnlyAboutFieldsThatNoDeviceHasSent(t *testing.T) {
+	// The built-in endpoint has only the event of the device's creation, and its first message is on the way.
+	answers := map[string]string{
+		"/api/v1/topics/gemello.events/fields": `{"records":1,"fields":[{"path":["etag"]}]}`,
+		"/api/v1/topics/devices/fields":        `{"records":1,"fields":[{"path":["temperature"]}]}`,
+	}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		fmt.Fprint(w, answers[r.URL.Path])
+	}))
+	defer server.Close()
+	token := configtest.File(t, "token", cmdtest.Token)
+
+	for condition, wantWarning := range map[string]bool{"temperature = 35": false, "etag = 'a'": false, "humidity = 35": true} {
+		code, _, stderr := cmdtest.Shell{}.RunContext(t.Context(),
+			"tail", "gemello.events", "--where", condition, "--follow=false", "--admin", server.URL, "--token-file", token)
+		if code != cli.ExitDone || strings.Contains(stderr, "has no field") != wantWarning {
+			t.Errorf("%s: code %d, stderr %q", condition, code, stderr)
+		}
+	}
+}
