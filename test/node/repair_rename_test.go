@@ -40,7 +40,7 @@ func TestPanelsShowTheWindowsWithinTheirRange(t *testing.T) {
 	day := fmt.Sprintf(`{"from":%q,"to":%q}`, midnight(0), midnight(1))
 	n.await("POST", "/dashboards/plant/data", day, `{"total":7}`, `{"least":7}`, `[7]`)
 
-	// A query keeps its own range, and says that the last day is missing.
-	query := fmt.Sprintf(`{"query":"SELECT n FROM daily","from":%q,"to":%q}`, midnight(-1), midnight(0))
-	wantTexts(t, n.Must("POST", "/sql", query), "lacks those for its last day")
+	// A query has the same rows as a panel: the day that ends at the end of its range, and not the day before.
+	query := fmt.Sprintf(`{"query":"SELECT SUM(n) AS total FROM daily","from":%q,"to":%q}`, midnight(0), midnight(1))
+	wantTexts(t, n.Must("POST", "/sql", query), `{"total":7}`, `"warnings":[]`)
 }
