@@ -59,13 +59,14 @@ func (f *AdminFlags) WarnAboutFilter(ctx context.Context, c *AdminClient, topic,
 	defer cancel()
 
 	paths, records := recentFields(ctx, c, topic)
-	if strings.HasSuffix(topic, "."+eventlog.TopicEvents) {
+	warnings := fields.UnknownInFilter(condition, topic, records, paths)
+	if len(warnings) > 0 && strings.HasSuffix(topic, "."+eventlog.TopicEvents) {
 		// A message reaches this topic shortly after it is acknowledged, so a new field may be on its way.
 		coming, _ := recentFields(ctx, c, sql.DevicesSource)
-		paths = append(paths, coming...)
+		warnings = fields.UnknownInFilter(condition, topic, records, append(paths, coming...))
 	}
 
-	for _, w := range fields.UnknownInFilter(condition, topic, records, paths) {
+	for _, w := range warnings {
 		fmt.Fprintf(f.App.Stderr, "warning: %s\n", printable.Text(w))
 	}
 }
