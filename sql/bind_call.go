@@ -93,7 +93,7 @@ func (b *binder) call(x *syntax.Call) syntax.Expr {
 var argumentTypes = map[string]string{
 	"LENGTH": "s", "LEN": "s", "UPPER": "s", "LOWER": "s", "TRIM": "s", "LTRIM": "s", "RTRIM": "s", "REVERSE": "s", "LEFT": "si", "RIGHT": "si",
 	"SUBSTRING": "sii", "REPLACE": "sss", "TRANSLATE": "sss", "REPLICATE": "si", "CHARINDEX": "ssi", "SPLIT_PART": "ssi", "LPAD": "sis", "RPAD": "sis",
-	"REGEXMATCH": "s", "STRING_AGG": "s", "STDEV": "n", "STDEVP": "n", "VAR": "n", "VARP": "n", "APPROX_PERCENTILE": "n", "TIME_AVG": "n", "INCREASE": "n",
+	"REGEXMATCH": "s", "STRING_AGG": "s", "STDEV": "n", "STDEVP": "n", "VAR": "n", "VARP": "n", "APPROX_PERCENTILE": "n", "TIME_AVG": "n", "INCREASE": "n", "INTEGRAL": "n",
 	"YEAR": "t", "MONTH": "t", "DAY": "t", "DATEPART": ".t", "DATENAME": ".t", "DATEADD": ".it", "DATEDIFF": ".tt",
 }
 

@@ -117,10 +117,8 @@ func (q *Query) AggregateText(i int) string {
 	switch a.Kind {
 	case windows.CountDistinct:
 		return "COUNT(DISTINCT " + arg + ")"
-	case windows.Increase:
-		if a.LargestStep > 0 {
-			arg += ", " + shareText(a.LargestStep)
-		}
+	case windows.Increase, windows.Integral:
+		arg += heldArgumentsText(a)
 	case windows.ApproxPercentile:
 		return a.Kind.String() + "(" + arg + ", " + shareText(a.Share) + ")"
 	case windows.PercentileCont, windows.PercentileDisc:

@@ -9,8 +9,11 @@ import (
 const MaxEvents = 10_000
 
 // EventOffset combines the offset of a record and the number of one of its events into a number that
-// orders all events of the partition.
-func EventOffset(offset int64, event int) int64 { return offset*(MaxEvents+1) + int64(event) }
+// orders all events of the partition. A driver can make more than MaxEvents readings of a message. Those
+// share the last number, and so keep the order of their arrival.
+func EventOffset(offset int64, event int) int64 {
+	return offset*(MaxEvents+1) + int64(min(event, MaxEvents))
+}
 
 // Events divides a payload that Scan can't read as one object into the texts of
 // several events: the elements of an array, or lines of which the first or the last

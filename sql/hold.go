@@ -10,7 +10,12 @@ import (
 // Hold is the operator of a tumbling or hopping window with HOLD.
 type Hold struct {
 	// Valid is how long a reading stays valid.
-	Valid   windows.Tick
+	Valid windows.Tick
+	// Lookback is how long before a reading, or before a window, the readings that affect it can be.
+	Lookback windows.Tick
+	// Labels has a bit for each of the query's Keys that does not tell meters apart: see [labelTracer].
+	Labels uint64
+
 	longest windows.Tick // of the windows
 }
 
@@ -18,7 +23,7 @@ type Hold struct {
 func (Hold) Name() string { return "window with HOLD" }
 
 // Reach implements Operator.
-func (h Hold) Reach() windows.Tick { return h.longest + h.Valid }
+func (h Hold) Reach() windows.Tick { return h.longest + h.Lookback }
 
 // Delay implements Operator.
 func (h Hold) Delay() windows.Tick { return h.longest + h.Valid }
@@ -30,7 +35,12 @@ func (Hold) waiting() Waiting {
 	}
 }
 
-func (h Hold) describe(line planLines) { line("hold 1 for ", int64(h.Valid)) }
+func (h Hold) describe(line planLines) {
+	line("hold 1 for ", int64(h.Valid))
+	if h.Labels != 0 {
+		line("labels ", h.Labels)
+	}
+}
 
 // FixedWindow returns the window on whose edges all rows of the query lie. It returns nil if the
 // query has no window, or a sliding or session window.
@@ -47,6 +57,7 @@ const maxHeldHops = 10_000
 // heldAggregates are the aggregates that hold their argument in a query with HOLD.
 var heldAggregates = map[string]windows.AggregateKind{
 	"TIME_AVG": windows.TimeAvg, "TIME_WHEN": windows.TimeWhen, "INCREASE": windows.Increase, "LASTVALUE": windows.LastValue,
+	"INTEGRAL": windows.Integral,
 }
 
 // needsHold reports whether an aggregate treats the rows of a group as the readings of one device.
@@ -70,7 +81,7 @@ func (c *compiler) hold(s *syntax.Select, w *syntax.WindowDef) error {
 	case hops > maxHeldHops:
 		return syntax.ErrorAt(at, "", "HOLD lasts for %d hops of the window, and the limit is 10,000; shorten HOLD, or use a longer window or hop", hops)
 	}
-	q.Operator = Hold{valid, q.Window.Longest()}
+	q.Operator = Hold{Valid: valid, Lookback: valid, Labels: q.labelKeys(), longest: q.Window.Longest()}
 	q.limits.windows = min(q.limits.windows+int(hops), MaxOverlap)
 	q.limits.key = min(q.limits.key, maxKeyRows/q.limits.windows)
 	return nil
@@ -81,16 +92,17 @@ func (c *compiler) heldAggregate(x *syntax.Call, kind windows.AggregateKind) (co
 	if !c.holds {
 		return code{}, syntax.ErrorAt(x.Pos, "", "%v needs HOLD, which says how long a reading stays valid; add a clause such as HOLD Duration(hour, 1) after GROUP BY with a tumbling or hopping window", kind)
 	}
+
 	a := windows.Aggregate{Kind: kind}
-	if kind == windows.Increase && len(x.Args) > 1 {
-		if err := c.requires(windows.Rules6, x.Pos, "the second argument of INCREASE"); err != nil {
-			return code{}, err
-		}
-		l, ok := x.Args[1].(*syntax.Literal)
-		if !ok || !isNumber(&l.Value) || asFloat(&l.Value) <= 0 {
-			return code{}, syntax.ErrorAt(x.Args[1].Position(), "a number above 0, as in INCREASE(energy, 10)", "the largest step of INCREASE cannot be %s", syntax.PrintExpr(x.Args[1]))
-		}
-		a.LargestStep = asFloat(&l.Value)
+	var err error
+	switch kind {
+	case windows.Increase:
+		err = c.counterArguments(x, &a)
+	case windows.Integral:
+		a.Unit, err = c.integralUnit(x)
+	}
+	if err != nil {
+		return code{}, err
 	}
 	return c.single(x, x.Args[0], a)
 }

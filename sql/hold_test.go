@@ -85,9 +85,71 @@ func TestAnArrayOfReadingsWithOneTimeGetsAWarning(t *testing.T) {
 
 func TestRemarksOfAGroupNameItsDeviceWhereverThatIsInTheKey(t *testing.T) {
 	group := windows.AppendTuple(nil, windows.StringOf("north"), windows.StringOf("m1"))
+	if got := compileOne(t, "SELECT INCREASE(v) FROM topic GROUP BY DATEPART(hour, t), id,"+heldHourly).SenderOf(group); got != "m1" {
+		t.Errorf("after a label: got %q", got)
+	}
 	for _, window := range []string{heldHourly, "Tumbling(hour, 1)", "Sliding(hour, 1)"} {
 		if got := compileOne(t, "SELECT SUM(v) FROM devices GROUP BY site, deviceId, "+window).SenderOf(group); got != "m1" {
 			t.Errorf("%s: got %q", window, got)
+		}
+	}
+}
+
+func TestKeysThatOnlyLabelTheReadingsOfAMeter(t *testing.T) {
+	const (
+		tariffs = "devices d TIMESTAMP BY t JOIN ref r ON d.$tags.tariff = r.id AND d.t > r.since "
+		meters  = "devices d JOIN ref r ON d.meterNo = r.id "
+		lag     = "(SELECT deviceId, e, $tags.tenant AS tenant, LAG(e) OVER (PARTITION BY deviceId LIMIT DURATION(hour, 1)) AS before FROM devices) x "
+		sites   = "(SELECT $tags.site AS site, SUM(e) AS e FROM devices GROUP BY $tags.site, Tumbling(minute, 1)) x "
+	)
+	for text, want := range map[string]uint64{
+		"devices GROUP BY deviceId":                                                     0,
+		"devices GROUP BY deviceId, $tags.tenant":                                       0b10,
+		"devices GROUP BY $twin.tags.tenant, IoTHub.ConnectionDeviceId, channel":        0b001,
+		"devices GROUP BY deviceId, CONCAT($tags.tenant, channel)":                      0,
+		"devices DEDUPLICATE BY id WITHIN Duration(hour, 1) GROUP BY deviceId, $tags.a": 0b10,
+		"devices WHERE deviceId = 'a' GROUP BY $tags.tenant":                            0b1,
+		"devices TIMESTAMP BY t GROUP BY deviceId, DATEPART(hour, t) < 6":               0b10,
+		"devices GROUP BY deviceId, DATEPART(hour, t) < 6":                              0b10,
+		"devices TIMESTAMP BY t GROUP BY deviceId, t % 2, u % 2":                        0b010,
+		"topic GROUP BY id, DATEPART(hour, System.Timestamp())":                         0b10,
+		"topic d JOIN ref r ON d.id = r.id GROUP BY r.name":                             0,
+		"topic d JOIN ref r ON d.id = r.id GROUP BY d.id, r.name":                       0b10,
+		tariffs + "GROUP BY d.deviceId, r.name":                                         0b10,
+		meters + "GROUP BY d.deviceId, r.name":                                          0,
+		meters + "GROUP BY d.deviceId, d.meterNo, r.name":                               0b100,
+		lag + "GROUP BY deviceId, tenant, before":                                       0b010,
+		sites + "GROUP BY site":                                                         0,
+	} {
+		for rules, want := range map[windows.Rules]uint64{windows.Rules7: want, windows.Rules6: 0} {
+			script := "SELECT INCREASE(e) FROM " + text + "," + heldHourly
+			if rules == windows.Rules6 {
+				script = strings.ReplaceAll(script, "$tags", "$twin.tags")
+			}
+			queries, err := Compile(script, Options{References: []string{"ref"}, Rules: rules})
+			if err != nil {
+				t.Fatalf("%s: %v", text, err)
+			}
+			if got := queries[0].Operator.(Hold).Labels; got != want {
+				t.Errorf("%s, rules %d: got the labels %b, want %b", text, rules, got, want)
+			}
+		}
+	}
+}
+
+func TestAStoredCounterKeepsItsRule(t *testing.T) {
+	queries, err := Compile("SELECT INCREASE(e) FROM devices GROUP BY deviceId,"+heldHourly, Options{Rules: windows.Rules6})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if q := queries[0]; q.Aggregates[0].SkipsGlitches || q.Reach() != 3*windows.Hour || len(q.NewerRules) != 1 {
+		t.Errorf("got %+v with the reach %v and the changes %q", q.Aggregates, q.Reach(), q.NewerRules)
+	}
+
+	for _, call := range []string{"INCREASE(e, modulus => 10)", "INTEGRAL(e, hour)"} {
+		_, err := Compile("SELECT "+call+" FROM devices GROUP BY deviceId,"+heldHourly, Options{Rules: windows.Rules6})
+		if !strings.Contains(fmt.Sprint(err), "until all nodes are upgraded") {
+			t.Errorf("%s: %v", call, err)
 		}
 	}
 }

@@ -92,10 +92,10 @@ func readingFrom(s *syntax.Select, node *syntax.Select) *syntax.Select {
 }
 
 // gather makes a resolved query read its rows through [Gather]. Rows with equal keys come
-// together on one partition; WHERE is applied before they are shuffled.
-func (u *compilation) gather(q *syntax.Select, keys []syntax.Expr) (*syntax.Select, error) {
+// together on one partition; WHERE is applied before they are shuffled. The labels become the next columns.
+func (u *compilation) gather(q *syntax.Select, keys []syntax.Expr, labels ...syntax.Expr) (*syntax.Select, error) {
 	c := u.carrier(q, "")
-	for _, k := range keys {
+	for _, k := range slices.Concat(keys, labels) {
 		c.key(k)
 	}
 	filtered := *q

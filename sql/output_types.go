@@ -230,7 +230,7 @@ func (c *compiler) kindOfCall(x *syntax.Call) windows.Kind {
 		"DATEDIFF", "DATEPART", "YEAR", "MONTH", "DAY", "GETARRAYLENGTH", "ST_WITHIN", "ST_INTERSECTS", "ST_OVERLAPS":
 		return windows.Bigint
 	case "AVG", "STDEV", "STDEVP", "VAR", "VARP", "PERCENTILE_CONT", "PERCENTILE_DISC", "APPROX_PERCENTILE",
-		"TIME_AVG", "TIME_WHEN", "INCREASE", "EXP", "POWER", "SQRT", "SQUARE", "ST_DISTANCE", "LOG", "LOG10", "PI",
+		"TIME_AVG", "TIME_WHEN", "INCREASE", "INTEGRAL", "EXP", "POWER", "SQRT", "SQUARE", "ST_DISTANCE", "LOG", "LOG10", "PI",
 		"SIN", "COS", "TAN", "COT", "ASIN", "ACOS", "ATAN", "ATAN2", "ATN2", "DEGREES", "RADIANS":
 		return windows.Float
 	case "STRING_AGG", "UPPER", "LOWER", "TRIM", "LTRIM", "RTRIM", "CONCAT", "CONCAT_WS", "LEFT", "RIGHT",

@@ -94,6 +94,12 @@ func (q *Query) describeState(line planLines) {
 		if a.LargestStep > 0 {
 			aggregate += fmt.Sprintf(" largest step %g", a.LargestStep)
 		}
+		if a.SkipsGlitches {
+			aggregate += fmt.Sprintf(" skips glitches modulus %g backwards %t", a.Modulus, a.Backwards)
+		}
+		if a.Unit > 0 {
+			aggregate += fmt.Sprintf(" per %d", a.Unit)
+		}
 		line(aggregate)
 	}
 	line(fmt.Sprintf("grace %d", q.Grace))

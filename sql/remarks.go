@@ -38,10 +38,14 @@ func (q *Query) SenderOf(group []byte) string {
 // senderAmong returns the partition key among the keys of a group, or else the first key.
 func (q *Query) senderAmong(keys []windows.Value) string {
 	at := max(q.partitionKeyAt, 0)
-	if q.Operator != nil && q.Input != nil && len(q.Input.Inputs) > 0 { // the keys are the first columns of the operator's carrier
+	if q.Operator != nil && q.Input != nil && len(q.Input.Inputs) > 0 { // the keys are columns of the operator's carrier
 		carrier := q.Input.Inputs[0].Query
-		if i := slices.IndexFunc(carrier.outputs, func(o output) bool { return o.name == carrier.keyOutput }); 0 <= i && i < len(keys) {
-			at = i
+		column := slices.IndexFunc(carrier.outputs, func(o output) bool { return o.name == carrier.keyOutput })
+		isSender := func(k *Expr) bool { return (column >= 0 && k.input == column+1) || q.carriesSender(&k.code) }
+
+		at = slices.IndexFunc(q.Keys, isSender)
+		if at < 0 { // labels come after the keys that identify a meter
+			at = max(slices.IndexFunc(q.Keys, func(k *Expr) bool { return k.input == 1 }), 0)
 		}
 	}
 	if at < len(keys) {

@@ -63,7 +63,7 @@ func (q *Query) inputTimes(rows windows.Span) windows.Span {
 // heldFor returns how long before its start a window looks at rows.
 func (q *Query) heldFor() windows.Tick {
 	if hold, ok := q.Operator.(Hold); ok {
-		return hold.Reach() - hold.longest
+		return hold.Lookback
 	}
 	return 0
 }

@@ -118,7 +118,9 @@ func (u *compilation) lowerKeyedWindow(q *syntax.Select, _ *step) (*syntax.Selec
 		}
 	}
 	w.Gathered = true
-	return u.gather(withWindow(q, w), keys)
+
+	keys, labels := u.splitLabels(q, keys)
+	return u.gather(withWindow(q, w), keys, labels...)
 }
 
 // keyedWindow compiles a sliding or session window.

@@ -29,11 +29,12 @@ const (
 	TimeWhen
 	Increase
 	LastValue
+	Integral
 )
 
 var aggregateNames = [...]string{"COUNT(*)", "COUNT", "SUM", "AVG", "MIN", "MAX", "STDEV", "STDEVP", "VAR", "VARP",
 	"COUNT(DISTINCT)", "PERCENTILE_CONT", "PERCENTILE_DISC", "LOWEST", "APPROX_COUNT_DISTINCT", "APPROX_PERCENTILE", "MODE", "COLLECT",
-	"TIME_AVG", "TIME_WHEN", "INCREASE", "LASTVALUE"}
+	"TIME_AVG", "TIME_WHEN", "INCREASE", "LASTVALUE", "INTEGRAL"}
 
 func (k AggregateKind) String() string { return aggregateNames[k] }
 
@@ -87,4 +88,15 @@ type Aggregate struct {
 	Limit int
 	// LargestStep is the most that the counter of Increase can rise between two readings, or 0 for no limit.
 	LargestStep float64
+	// SkipsGlitches gives Increase its meaning since Rules7. Modulus and Backwards need it.
+	SkipsGlitches bool
+	// Modulus is the value at which the counter of Increase wraps, or 0. Backwards says that a drop is a negative step.
+	Modulus   float64
+	Backwards bool
+	// Unit is the time in which Integral counts a value once.
+	Unit Tick
 }
+
+// CounterLookback returns how long before a reading the readings can be on which its step of Increase depends, given
+// the duration of HOLD.
+func CounterLookback(hold Tick) Tick { return 3 * hold }

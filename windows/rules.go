@@ -26,7 +26,8 @@ const (
 	// Rules6 adds repairs, keeps a chain from counting a corrected row again, and lets a chain follow
 	// any System.Timestamp().
 	Rules6 Rules = 6
-	// Rules7 adds $tags, which was a member of the payload after the name of a source.
+	// Rules7 adds $tags, which was a member of the payload after the name of a source. It also lets INCREASE skip
+	// glitches, and follows a meter from one tenant or tariff to the next.
 	Rules7 Rules = 7
 
 	// NewestRules is the newest version that this build knows.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math"
 	"strings"
+	"unsafe"
 )
 
 // ErrTuple is wrapped by the errors of DecodeTuple: the bytes are not a tuple.
@@ -43,6 +44,24 @@ func AppendTuple(dst []byte, vals ...Value) []byte {
 		dst = appendKey(dst, &vals[i], false)
 	}
 	return dst
+}
+
+// AppendTupleWithout appends a tuple without the values whose places have a bit in a set. A malformed rest is kept.
+func AppendTupleWithout(dst, tuple []byte, places uint64) []byte {
+	text, at := unsafe.String(unsafe.SliceData(tuple), len(tuple)), 0
+
+	for ; places != 0; places >>= 1 {
+		end := skipKey(text, at, 0, false)
+		if end < 0 {
+			break
+		}
+
+		if places&1 == 0 {
+			dst = append(dst, tuple[at:end]...)
+		}
+		at = end
+	}
+	return append(dst, tuple[at:]...)
 }
 
 // AppendStringTuple is AppendTuple for one string, which is the usual group key.

@@ -25,7 +25,7 @@ func NewStage(q *sql.Query, env *sql.Env, storage stage.Storage, out stage.Outpu
 	case *sql.Match:
 		return pattern.New(op, env, storage, out), nil
 	case sql.Hold:
-		return keyed.NewHeld(keyed.HeldOptions{Options: groups, Window: *q.Window, Valid: op.Valid, Text: q.PlainAggregateText})
+		return keyed.NewHeld(keyed.HeldOptions{Options: groups, Window: *q.Window, Valid: op.Valid, Labels: op.Labels, Text: q.PlainAggregateText})
 	case sql.Sliding:
 		return keyed.NewSliding(op.Size, groups), nil
 	case sql.Session:

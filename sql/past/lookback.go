@@ -13,7 +13,7 @@ import (
 // planLookback notes for each leaf of a tree how long before the range its records are needed.
 func (q *Query) planLookback(plan *sql.Query, span windows.Tick) {
 	if hold, ok := plan.Operator.(sql.Hold); ok {
-		span = hold.Valid
+		span = hold.Lookback
 	} else if plan.Total {
 		span = 0
 	} else if span > 0 {

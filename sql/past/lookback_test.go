@@ -16,14 +16,14 @@ func TestHoldReadsBeforeTheRangeAndEndsWithIt(t *testing.T) {
 	const (
 		from  = "SELECT COUNT(e) AS n, INCREASE(e) AS i, TIME_WHEN(e > 0) AS s FROM "
 		group = " GROUP BY deviceId, Tumbling(minute, 1) HOLD Duration(second, 100)"
-		want  = `{"n":0,"i":0,"s":30} {"n":1,"i":4,"s":60} {"n":0,"i":0,"s":20}`
+		want  = `{"n":0,"i":null,"s":30} {"n":1,"i":4,"s":60} {"n":0,"i":null,"s":20}`
 	)
 	for query, want := range map[string]string{
 		from + "devices" + group: want,
 		from + "(SELECT deviceId, MAX(e) AS e FROM devices GROUP BY deviceId, Tumbling(second, 5)) x" + group: want,
-		from + "devices" + group + " UNION ALL SELECT COUNT(*) AS n, 0 AS i, 0 AS s FROM devices":             `{"n":0,"i":0,"s":30} {"n":1,"i":4,"s":60} {"n":1,"i":0,"s":0} {"n":0,"i":0,"s":20}`,
+		from + "devices" + group + " UNION ALL SELECT COUNT(*) AS n, 0 AS i, 0 AS s FROM devices":             `{"n":0,"i":null,"s":30} {"n":1,"i":4,"s":60} {"n":1,"i":0,"s":0} {"n":0,"i":null,"s":20}`,
 		// The range limits the arrival time, so these old readings count from the first that arrived in it.
-		from + "devices TIMESTAMP BY at" + group: `{"n":1,"i":4,"s":50} {"n":0,"i":0,"s":50}`,
+		from + "devices TIMESTAMP BY at" + group: `{"n":1,"i":4,"s":50} {"n":0,"i":null,"s":50}`,
 	} {
 		for size := 1; size <= 4; size += 3 {
 			got := runQuery(t, query, Options{Reader: readerOf(rows, size), From: t0 + 90_000, To: t0 + 200_000})

@@ -54,7 +54,7 @@ var ValueAggregates = map[string][2]int{
 	"PERCENTILE_CONT": {1, 1}, "PERCENTILE_DISC": {1, 1}, "APPROX_COUNT_DISTINCT": {1, 1}, "APPROX_PERCENTILE": {2, 2},
 	"COLLECT": {0, 1}, "COLLECTTOP": {1, 2}, "TOPONE": {0, 1},
 	"FIRST": {1, 1}, "LASTVALUE": {1, 1}, "STRING_AGG": {2, 2},
-	"TIME_AVG": {1, 1}, "TIME_WHEN": {1, 1}, "INCREASE": {1, 2},
+	"TIME_AVG": {1, 1}, "TIME_WHEN": {1, 1}, "INCREASE": {1, 4}, "INTEGRAL": {2, 2},
 }
 
 // IsAggregate reports whether a function has all records of a group for its argument.

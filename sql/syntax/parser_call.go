@@ -162,7 +162,7 @@ func (p *parser) sortKeys() (keys []Order, nullsFirst []bool, err error) {
 // arguments reads the arguments of a call and the closing bracket.
 func (p *parser) arguments(c *Call) error {
 	for {
-		if p.isNamedArgument() {
+		if p.isNamedArgument(c) {
 			return p.namedArguments(c)
 		}
 		t := p.peek()

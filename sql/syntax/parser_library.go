@@ -37,11 +37,13 @@ func isBoundAggregate(name string) bool { return name == Mode || slices.Contains
 var parameterNames = map[string][]string{
 	GapFill:         {"BUCKET_WIDTH", "TS", "TIMEZONE", "START", "FINISH"},
 	"MAKE_INTERVAL": {"YEARS", "MONTHS", "WEEKS", "DAYS", "HOURS", "MINS", "SECS"},
+	"INCREASE":      {"COUNTER", "LARGEST_STEP", "MODULUS", "BACKWARDS"},
 	"LOCF":          {"VALUE", "PREV", "TREAT_NULL_AS_MISSING"},
 }
 
-func (p *parser) isNamedArgument() bool {
-	return p.finite && isName(p.peek()) && (p.ahead(1).Is(":=") || (p.ahead(1).Is("=") && p.ahead(2).Is(">")))
+func (p *parser) isNamedArgument(c *Call) bool {
+	takesNames := p.finite || EqualNames(c.Name, "INCREASE")
+	return takesNames && isName(p.peek()) && (p.ahead(1).Is(":=") || (p.ahead(1).Is("=") && p.ahead(2).Is(">")))
 }
 
 // namedArguments reads the remaining arguments of a call, and the closing bracket. The missing ones are NULL.
@@ -53,14 +55,21 @@ func (p *parser) namedArguments(c *Call) (err error) {
 	for more := true; more; more = err == nil && p.symbol(",") {
 		t := p.peek()
 		i := slices.Index(names, strings.ToUpper(t.Text))
-		if i < given || !p.isNamedArgument() {
-			return ErrorAt(t.Pos, "the arguments in their order, without names", "%s has no further argument named %s", Clip(c.Name), Clip(t.Text))
+		if i < given || !p.isNamedArgument(c) {
+			expected := "the arguments in their order, without names"
+			if given < len(names) {
+				expected = "one of " + strings.ToLower(strings.Join(names[given:], ", "))
+			}
+			return ErrorAt(t.Pos, expected, "%s has no further argument named %s", Clip(c.Name), Clip(t.Text))
 		}
 		p.at++
 		if !p.symbol(":=") {
 			p.at += 2
 		}
 		c.Args[i], err = p.expr()
+		if truth, ok := c.Args[i].(*Corrected); ok { // no build has read this true as a column
+			c.Args[i] = truth.Now
+		}
 	}
 	return cmp.Or(err, p.needSymbol(")"))
 }

@@ -39,6 +39,7 @@ func (p *parser) everydayCall(c *Call, filter Expr) (x Expr, err error) {
 		p.noteEveryday(c.Pos, name)
 	}
 	p.defaultBucketZone(c)
+	quoteUnit(c)
 	if filter != nil {
 		if err := p.applyFilter(c, filter); err != nil {
 			return nil, err
@@ -55,8 +56,18 @@ func (p *parser) everydayCall(c *Call, filter Expr) (x Expr, err error) {
 	return x, nil
 }
 
+// quoteUnit turns the unit in INTEGRAL(power, hour) into a text, so that nothing takes it for a column.
+func quoteUnit(c *Call) {
+	if !EqualNames(c.Name, "INTEGRAL") || len(c.Args) != 2 {
+		return
+	}
+	if unit, isName := c.Args[1].(*ColumnRef); isName && len(unit.Path) == 1 {
+		c.Args[1] = TextAt(unit.Pos, unit.Path[0])
+	}
+}
+
 // timeOrderedCalls need the time or the envelope of a record.
-var timeOrderedCalls = []string{"FIRST", "LASTVALUE", "TIME_AVG", "TIME_WHEN", "INCREASE", "GETMETADATAPROPERTYVALUE"}
+var timeOrderedCalls = []string{"FIRST", "LASTVALUE", "TIME_AVG", "TIME_WHEN", "INCREASE", "INTEGRAL", "GETMETADATAPROPERTYVALUE"}
 
 // rewritten changes a call in place, and returns the expression that has the call's value. Unless the call
 // keeps its meaning, its name changes.

@@ -28,6 +28,7 @@ const (
 	partKeys    = 'k'
 	partRuns    = 'c'
 	partSilent  = 's'
+	partMeters  = 'm'
 	partWindows = 'w'
 
 	formatVersion = 1

@@ -18,6 +18,8 @@ type HeldOptions struct {
 	Window windows.Window
 	// Valid is how long a reading stays valid.
 	Valid windows.Tick
+	// Labels has a bit for each value of a group's key that does not tell meters apart: see held_meters.go.
+	Labels uint64
 	// Text returns an aggregate as the user wrote it.
 	Text func(aggregate int) string
 }
@@ -40,7 +42,8 @@ type HeldOptions struct {
 //	to 20    0        5*10          10          0
 //	to 30    0        5*3           3           0
 //
-// A summary depends only on the rows from Valid before its slice, so a rebuild repeats it bit for bit.
+// A summary depends only on the rows from Valid before its slice, or from windows.CounterLookback for the steps of a
+// [stepRule]. So a rebuild repeats it bit for bit.
 //
 // Why not add a reading to all windows in which it is valid when it arrives: the next reading
 // would have to take most of that back, in up to 10,000 windows.
@@ -63,6 +66,10 @@ type Held struct {
 	// rebuild need not restore it.
 	silent   *rowstore.Map[heldGroup]
 	remember windows.Tick
+
+	labels   uint64
+	meters   *rowstore.Map[heldGroup] // empty without labels
+	meterKey []byte
 
 	from, to windows.Tick // see Limit
 	lo, hi   windows.Tick // the slice that was used last
@@ -98,11 +105,12 @@ type Holder interface {
 
 // NewHeld returns a stage without state.
 func NewHeld(o HeldOptions) (Holder, error) {
-	h := &Held{window: o.Window, valid: o.Valid, from: windows.Unset, to: rowstore.Never}
+	h := &Held{window: o.Window, valid: o.Valid, labels: o.Labels, from: windows.Unset, to: rowstore.Never}
 	codec := rowstore.Codec[heldGroup]{Append: h.appendGroup, Decode: h.decodeGroup, Size: (*heldGroup).bytes}
 	h.driver = newDriver(o.Options, windows.NewAggregator(o.Aggregates), codec)
 	h.take, h.fire, h.finish = h.add, h.endSlice, h.emitWindow
 	h.silent = rowstore.NewMap(o.Storage.Part(partSilent), codec)
+	h.meters = rowstore.NewMap(o.Storage.Part(partMeters), codec)
 	if o.Window.StartInclusive {
 		h.after = 1
 	}
@@ -137,7 +145,14 @@ func (h *Held) plan(text func(int) string) []windows.Aggregate {
 		if !a.Kind.Held() {
 			continue
 		}
-		h.plans = append(h.plans, seriesPlan{kind: a.Kind, text: text(i), largest: largestStep(a.LargestStep), arg: a.Arg, total: args, result: i, divisor: len(all)})
+		p := seriesPlan{kind: a.Kind, text: text(i), unit: a.Unit, arg: a.Arg, total: args, result: i, divisor: len(all)}
+		if a.SkipsGlitches {
+			p.rule = &stepRule{hold: h.valid, largest: a.LargestStep, modulus: a.Modulus, backwards: a.Backwards}
+		} else {
+			p.largest = largestStep(a.LargestStep)
+		}
+
+		h.plans = append(h.plans, p)
 		all[i] = windows.Aggregate{Kind: windows.Sum, Arg: args}
 		args++
 		switch a.Kind {
@@ -162,12 +177,13 @@ func (h *Held) Limit(from, to windows.Tick) { h.from, h.to = from, to }
 func (h *Held) Apply(side int, row *stage.Row) error {
 	h.reportRefused(side, row)
 
+	meter := h.meterOf(row)
 	if h.applied == nil || !bytes.Equal(h.applied.Key(), row.Key) {
 		h.applied = h.groupOf(row)
 	}
 
 	h.side = side
-	h.addTo(&h.applied.Value, row)
+	h.addTo(&h.applied.Value, meter, row)
 	return h.keys.Err()
 }
 
@@ -184,8 +200,13 @@ func (h *Held) beginSlice(e *rowstore.Entry[heldGroup], t windows.Tick) {
 }
 
 func (h *Held) add(row *stage.Row) error {
-	h.addTo(&h.groupOf(row).Value, row)
-	return nil
+	meter := h.meterOf(row)
+	h.addTo(&h.groupOf(row).Value, meter, row)
+	return h.meters.Err()
+}
+
+func (h *Held) newSeries() []series {
+	return slices.Repeat([]series{{at: windows.Unset}}, len(h.plans))
 }
 
 // groupOf finds or makes the group of a row.
@@ -197,14 +218,19 @@ func (h *Held) groupOf(row *stage.Row) *rowstore.Entry[heldGroup] {
 			g.series = old.Value.series
 			h.silent.Delete(old)
 		} else {
-			g.series = slices.Repeat([]series{{at: windows.Unset}}, len(h.plans))
+			g.series = h.newSeries()
 		}
 		h.beginSlice(e, row.Time)
 	}
 	return e
 }
 
-func (h *Held) addTo(g *heldGroup, row *stage.Row) {
+// addTo applies a row to its group. The meter is nil unless several groups can share it.
+func (h *Held) addTo(g, meter *heldGroup, row *stage.Row) {
+	if meter == nil {
+		meter = g
+	}
+
 	g.last, g.floats = row.Time, row.KeyFloats
 	if h.side != Early {
 		g.records++
@@ -216,7 +242,7 @@ func (h *Held) addTo(g *heldGroup, row *stage.Row) {
 	}
 	for i := range h.plans {
 		if p := &h.plans[i]; !row.Values[p.arg].IsNull() {
-			h.read(p, g, &g.series[i], row)
+			h.read(p, g, &g.series[i], &meter.series[i], row)
 		}
 	}
 }
@@ -249,7 +275,7 @@ func (h *Held) endSlice(e *rowstore.Entry[heldGroup], last windows.Tick) error {
 	}
 	if h.remember > 0 {
 		for i := range g.series {
-			g.series[i].encoded, g.series[i].recent = nil, nil
+			g.series[i].encoded, g.series[i].recent, g.series[i].counter = nil, nil, nil
 		}
 		kept, _ := h.silent.Open(e.Key())
 		kept.Value = *g
@@ -278,18 +304,23 @@ func (h *Held) Advance(watermark windows.Tick) error {
 	if err := h.driver.Advance(watermark); err != nil {
 		return err
 	}
-	for h.silent.Len() > 0 && h.silent.Due(watermark) {
-		if e, _ := h.silent.Next(watermark); e != nil {
-			h.silent.Delete(e)
+	if err := cmp.Or(h.forget(h.silent, watermark), h.forget(h.meters, watermark)); err != nil {
+		return err
+	}
+	return h.windows.Fire(watermark, h.finish)
+}
+
+// forget deletes the entries whose timers the watermark has passed.
+func (h *Held) forget(entries *rowstore.Map[heldGroup], watermark windows.Tick) error {
+	for entries.Len() > 0 && entries.Due(watermark) {
+		if e, _ := entries.Next(watermark); e != nil {
+			entries.Delete(e)
 		}
 		if err := h.opt.Storage.Work.Done(); err != nil {
 			return err
 		}
 	}
-	if err := h.silent.Err(); err != nil {
-		return err
-	}
-	return h.windows.Fire(watermark, h.finish)
+	return entries.Err()
 }
 
 // Due implements stage.Stage.
@@ -299,18 +330,19 @@ func (h *Held) Due(watermark windows.Tick) bool {
 
 // Save implements stage.Stage.
 func (h *Held) Save(b windows.Batch) error {
-	return errors.Join(h.driver.Save(b), h.silent.Save(b), h.windows.Save(b))
+	return errors.Join(h.driver.Save(b), h.silent.Save(b), h.meters.Save(b), h.windows.Save(b))
 }
 
 // Load implements stage.Stage.
 func (h *Held) Load(s windows.State) error {
-	return errors.Join(h.driver.Load(s), h.silent.Load(s), h.windows.Load(s))
+	return errors.Join(h.driver.Load(s), h.silent.Load(s), h.meters.Load(s), h.windows.Load(s))
 }
 
 // Release implements stage.Stage.
 func (h *Held) Release() {
 	h.driver.Release()
 	h.silent.Release()
+	h.meters.Release()
 	h.windows.Release()
 }
 
@@ -319,7 +351,7 @@ func (h *Held) Rest() { h.windows.Rest() }
 
 // Size implements stage.Stage.
 func (h *Held) Size() stage.Size {
-	silent := h.silent.Size()
+	silent := plus(h.silent.Size(), h.meters.Size())
 	return plus(h.driver.Size(), stage.Size{
 		Entries: int64(h.windows.OpenWindows()), Memory: h.windows.StateBytes() + silent.Memory, Spilled: silent.Spilled,
 	})

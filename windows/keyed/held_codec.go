@@ -12,6 +12,9 @@ func (g *heldGroup) bytes() int {
 	n := len(g.series) * int(unsafe.Sizeof(series{}))
 	for i := range g.series {
 		n += cap(g.series[i].encoded) + cap(g.series[i].recent)*int(unsafe.Sizeof(counterReading{}))
+		if g.series[i].counter != nil {
+			n += int(unsafe.Sizeof(counter{}))
+		}
 	}
 	return n
 }
@@ -33,6 +36,9 @@ func (h *Held) appendGroup(dst []byte, g *heldGroup) []byte {
 				dst = binary.AppendUvarint(dst, r.bits)
 			}
 		}
+		if h.plans[i].rule != nil {
+			dst = appendCounter(dst, s.counter, s.at)
+		}
 	}
 	return dst
 }
@@ -53,6 +59,61 @@ func (h *Held) decodeGroup(b []byte, g *heldGroup) error {
 				s.recent = append(s.recent, counterReading{s.at - d.time(), number{whole: d.number() != 0, bits: d.number()}})
 			}
 		}
+		if h.plans[i].rule != nil {
+			s.counter = d.counter(s.at)
+		}
 	}
 	return d.end()
+}
+
+// The flags of a stored [counter].
+const (
+	hasBefore = 1 << iota
+	hasDip
+	isUndone
+	hasJump
+)
+
+func appendNumber(dst []byte, n number) []byte {
+	return binary.AppendUvarint(binary.AppendUvarint(dst, oneIf(n.whole)), n.bits)
+}
+
+// appendCounter appends a counter, whose times are stored as distances from that of its last reading.
+func appendCounter(dst []byte, c *counter, last windows.Tick) []byte {
+	if c == nil {
+		c = &counter{since: last}
+	}
+
+	flags := hasBefore*oneIf(c.hasBefore) | hasJump*oneIf(c.jump.exists)
+	flags |= hasDip*oneIf(c.dip.exists) | isUndone*oneIf(c.dip.isUndone)
+	dst = binary.AppendUvarint(dst, flags)
+	dst = appendNumber(appendTime(dst, last-c.since), c.before)
+
+	if c.jump.exists {
+		dst = appendNumber(appendNumber(appendTime(dst, last-c.jump.at), c.jump.from), c.jump.high)
+	}
+	if !c.dip.exists {
+		return dst
+	}
+
+	dst = appendNumber(appendNumber(appendTime(dst, last-c.dip.at), c.dip.from), c.dip.low)
+	dst = binary.AppendUvarint(appendCount(dst, c.dip.steps), math.Float64bits(c.dip.counted))
+	return binary.AppendUvarint(dst, math.Float64bits(c.dip.lastRise))
+}
+
+func (d *decoder) reading() number { return number{whole: d.number() != 0, bits: d.number()} }
+
+func (d *decoder) counter(last windows.Tick) *counter {
+	flags := d.number()
+	c := &counter{hasBefore: flags&hasBefore != 0, since: last - d.time(), before: d.reading()}
+
+	if flags&hasJump != 0 {
+		c.jump = jump{exists: true, at: last - d.time(), from: d.reading(), high: d.reading()}
+	}
+	if flags&hasDip != 0 {
+		c.dip = dip{exists: true, isUndone: flags&isUndone != 0, at: last - d.time(), from: d.reading(), low: d.reading()}
+		c.dip.steps, c.dip.counted = int(d.number()), math.Float64frombits(d.number())
+		c.dip.lastRise = math.Float64frombits(d.number())
+	}
+	return c
 }

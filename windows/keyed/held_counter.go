@@ -9,7 +9,7 @@ import (
 	"github.com/gemello/gemello/windows/stage"
 )
 
-// countStep adds the step from the last reading of an INCREASE to a row's reading n.
+// countStep adds the step from the last reading of an INCREASE to a row's reading n, by the rules before windows.Rules7.
 func (h *Held) countStep(p *seriesPlan, s *series, row *stage.Row, n number) {
 	if p.largest > 0 {
 		outdated := max(0, len(s.recent)+1-maxRecent)

@@ -13,7 +13,9 @@ import (
 type seriesPlan struct {
 	kind    windows.AggregateKind
 	text    string
-	largest largestStep // 0 unless INCREASE has a second argument
+	rule    *stepRule    // of INCREASE, or nil before windows.Rules7
+	largest largestStep  // 0 unless INCREASE has a second argument and no rule
+	unit    windows.Tick // of INTEGRAL
 	// arg is an index into a row's values, and total into the summary. result and divisor are
 	// indexes into the operator's aggregates. Only TIME_AVG has a divisor.
 	arg, total, result, divisor int
@@ -26,7 +28,8 @@ type series struct {
 	at      windows.Tick // of the last reading, or Unset
 	reading number
 	encoded []byte           // the reading of LASTVALUE, which can have any type
-	recent  []counterReading // up to the last reading; only for INCREASE with a largest step
+	recent  []counterReading // up to the last reading; only for INCREASE with a largest step and no rule
+	counter *counter         // of a rule; nil until the first reading
 
 	// The totals of the current slice. Time is added when a reading is replaced or the slice ends.
 	sum, lost float64      // of value * time, or of steps; lost is the rounding error of sum
@@ -45,6 +48,13 @@ func (n number) float() float64 {
 		return float64(int64(n.bits))
 	}
 	return math.Float64frombits(n.bits)
+}
+
+func (n number) value() windows.Value {
+	if n.whole {
+		return windows.BigintOf(int64(n.bits))
+	}
+	return windows.FloatOf(n.float())
 }
 
 // number converts an argument, and reports whether the aggregate can use it.
@@ -81,7 +91,7 @@ func (s *series) add(x float64) {
 // elapse adds a time for which the last reading was valid.
 func (s *series) elapse(kind windows.AggregateKind, span windows.Tick) {
 	switch {
-	case kind == windows.TimeAvg:
+	case kind == windows.TimeAvg, kind == windows.Integral:
 		// The outer conversion forbids a fused multiply-add, which would round differently on some processors.
 		s.add(float64(s.reading.float() * float64(span)))
 		s.time += span
@@ -90,8 +100,9 @@ func (s *series) elapse(kind windows.AggregateKind, span windows.Tick) {
 	}
 }
 
-// read replaces the last reading of a series by a row's argument, which is not NULL.
-func (h *Held) read(p *seriesPlan, g *heldGroup, s *series, row *stage.Row) {
+// read replaces the last reading of a series by a row's argument, which is not NULL. meter is the same series of
+// the row's meter.
+func (h *Held) read(p *seriesPlan, g *heldGroup, s, meter *series, row *stage.Row) {
 	v, counts := &row.Values[p.arg], h.side != Early
 	if p.kind == windows.LastValue {
 		s.at, s.encoded, s.fresh = row.Time, rowstore.AppendValue(s.encoded[:0], v), s.fresh || counts
@@ -106,6 +117,8 @@ func (h *Held) read(p *seriesPlan, g *heldGroup, s *series, row *stage.Row) {
 		return
 	case p.kind != windows.Increase:
 		s.elapse(p.kind, h.validFor(g, s.at, row.Time))
+	case p.rule != nil:
+		h.judgeStep(p, s, meter, row, n)
 	default:
 		h.countStep(p, s, row, n)
 	}
@@ -121,9 +134,9 @@ func (h *Held) summarize(p *seriesPlan, g *heldGroup, s *series, end windows.Tic
 		total[0], total[1] = windows.FloatOf(s.sum+s.lost), windows.BigintOf(int64(s.time))
 	case p.kind == windows.TimeWhen:
 		total[0] = windows.BigintOf(int64(s.time))
-	case span == 0 && !s.fresh:
+	case !s.fresh && !p.holds(s, span):
 		total[0] = windows.Value{}
-	case p.kind == windows.Increase:
+	case p.kind == windows.Increase, p.kind == windows.Integral:
 		total[0] = windows.FloatOf(s.sum + s.lost)
 	default: // the lowest entry of a window is that of its last slice
 		p.entry[0], total[0] = windows.BigintOf(-int64(end)), windows.ArrayOf(p.entry[:])
@@ -133,6 +146,17 @@ func (h *Held) summarize(p *seriesPlan, g *heldGroup, s *series, end windows.Tic
 	return err
 }
 
+// holds reports whether a series has a value for a slice without readings, in which its last reading was valid for a span.
+func (p *seriesPlan) holds(s *series, span windows.Tick) bool {
+	switch {
+	case p.rule != nil: // what a silent meter has counted is unknown
+		return false
+	case p.kind == windows.Integral: // another group may have ended the reading since
+		return s.time > 0
+	}
+	return span > 0
+}
+
 // value returns the aggregate's result, given the operator's totals of a window.
 func (p *seriesPlan) value(totals []windows.Value) windows.Value {
 	switch total := &totals[p.result]; {
@@ -140,6 +164,8 @@ func (p *seriesPlan) value(totals []windows.Value) windows.Value {
 		return *total
 	case p.kind == windows.LastValue:
 		return total.Array()[0].Array()[1]
+	case p.kind == windows.Integral:
+		return windows.FloatOf(total.Float() / float64(p.unit))
 	case p.kind == windows.TimeWhen:
 		return windows.FloatOf(float64(total.Bigint()) / float64(windows.Second))
 	case totals[p.divisor].Bigint() > 0:

@@ -184,8 +184,8 @@ func TestStoredBytesOfAHeldGroup(t *testing.T) {
 }
 
 func FuzzDecodeHeldGroup(f *testing.F) {
-	h := &Held{plans: []seriesPlan{{}, {largest: 1}}}
-	f.Add(h.appendGroup(nil, &heldGroup{series: make([]series, 2)}))
+	h := &Held{plans: []seriesPlan{{}, {largest: 1}, {rule: &stepRule{}}}}
+	f.Add(h.appendGroup(nil, &heldGroup{series: make([]series, 3)}))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if g := new(heldGroup); h.decodeGroup(b, g) == nil && h.decodeGroup(h.appendGroup(nil, g), new(heldGroup)) != nil {
 			t.Error("the state of a group cannot be read again")

@@ -27,7 +27,8 @@ const (
 	ActorFailed   Kind = "actor_failed"   // the call of an actor for a row or a timer has failed
 	IgnoredResult Kind = "ignored_result" // an actor has returned a value instead of emitting it
 	RoundedKey    Kind = "rounded_key"    // self.key has lost digits, before windows.Rules6
-	OtherTopic    Kind = "other_topic"    // an alarm's field has arrived on several MQTT topics
+	OtherTopic    Kind = "other_topic"    // a field has two series, on different MQTT topics
+	SameTime      Kind = "same_time"      // a field has two series, with equal times in one message
 	StaleClear    Kind = "stale_clear"    // a reading has cleared an alarm whose values were newer
 	OtherDevice   Kind = "other_device"   // an element of a batch has a deviceId that is not its sender's
 
@@ -47,7 +48,8 @@ const (
 	Rounded     Kind = "rounded"          // a decimal had more digits than a float
 	OutOfRange  Kind = "out_of_range"     // a time in Avro was out of range, and became NULL
 	Gap         Kind = "gap"              // INCREASE has left out a step over a gap longer than HOLD
-	Restart     Kind = "counter_restart"  // INCREASE has taken a drop for a restart from zero
+	Restart     Kind = "counter_restart"  // INCREASE has taken a drop for a restart from zero, before windows.Rules7
+	Spike       Kind = "counter_spike"    // INCREASE has taken back what an earlier row has counted
 	Implausible Kind = "implausible_step" // INCREASE has left out a step that exceeds its second argument
 )
 
@@ -67,6 +69,8 @@ type Event struct {
 	Text string
 	// Value is the affected value, or NULL if it is not known.
 	Value windows.Value
+	// Member is the path of the member that tells two series apart.
+	Member string
 	// Span is the length of a gap, or how late or early a record is.
 	Span windows.Tick
 	// Group is the tuple of the GROUP BY key, from which the device is taken. Only stages set it.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"unicode"
 
 	"github.com/gemello/gemello/windows"
 )
@@ -45,6 +46,18 @@ func (e *Event) example() string {
 	default:
 		return text + "; the value had the type " + v.Kind().String()
 	}
+}
+
+// memberName returns a path that a device has chosen, or "" if it is unfit to be part of a command.
+func memberName(path string) string {
+	if len(path) > maxValue || strings.ContainsFunc(path, isOdd) {
+		return ""
+	}
+	return path
+}
+
+func isOdd(r rune) bool {
+	return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("._", r)
 }
 
 // payloadText describes how an unreadable payload begins.

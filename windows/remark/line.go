@@ -16,17 +16,26 @@ type noun struct{ one, several string }
 
 var (
 	record    = noun{"record", "records"}
+	value     = noun{"value", "values"}
 	nonNumber = noun{"value that is not a number was", "values that are not numbers were"}
 )
 
 // A wording says what has happened and what helps in any query: see also [Remedies]. SPAN stands for
-// Count.Span. An alarm rule has other settings than a query, so some kinds have separate advice for rules.
+// Count.Span, and MEMBER and COLUMN for Count.Member. An alarm rule has other settings than a query, so some kinds have separate advice for rules.
 type wording struct {
 	noun                     noun
 	what, advice, ruleAdvice string
+	sampled                  bool // only some of the records are checked
 }
 
-const raiseDelay = "raise the setting delay to wait for such records"
+const (
+	raiseDelay = "raise the setting delay to wait for such records"
+
+	mqttTopic   = "GetMetadataPropertyValue(devices, '[User].[topic]')"
+	splitTopics = "give each topic its own field with CASE WHEN topic = … in a device type, or its own sensor with gemello mqtt sensors apply" + forThePast
+	splitBatch  = "give each series its own field with CASE WHEN COLUMN = … in a device type, or its own sensor by adding --name-from MEMBER to a sensor rule" + forThePast
+	forThePast  = " (only fields can be separated for the past, with gemello type reread)"
+)
 
 var wordings = map[Kind]wording{
 	Late: {noun: record, what: "arrived late, up to SPAN after the event time",
@@ -47,8 +56,12 @@ var wordings = map[Kind]wording{
 	Unreadable: {noun: record, what: "could not be read", advice: "correct the payload or the setting format", ruleAdvice: "send JSON, or let the rule read the rows of a pipeline that decodes the payload"},
 	Failed: {noun: noun{"record or row", "records or rows"}, what: "could not be processed, so values are missing from the result",
 		advice: "correct the payload or the expression"},
-	OtherTopic: {noun: noun{"value", "values"}, what: "arrived on another MQTT topic than the device's previous value, so one sensor may clear another's alarm",
-		advice: `if the topics belong to different sensors, make them devices with gemello mqtt sensors apply, or set --key "CONCAT(deviceId, ' ', GetMetadataPropertyValue(devices, '[User].[topic]'))"`},
+	OtherTopic: {noun: value, sampled: true, what: "arrived on another MQTT topic than the device's previous value, so two series count as one field",
+		advice:     "group or filter by " + mqttTopic + ", or " + splitTopics,
+		ruleAdvice: `one series can clear the other's alarm, so set --key "CONCAT(deviceId, ' ', ` + mqttTopic + `)", or ` + splitTopics},
+	SameTime: {noun: value, sampled: true, what: "had the time of another value in the same message, so two series count as one field",
+		advice:     "group or filter by COLUMN, or " + splitBatch,
+		ruleAdvice: `one series can clear the other's alarm, so set --key "CONCAT(deviceId, ' ', COLUMN)", or ` + splitBatch},
 	StaleClear: {noun: noun{"late reading", "late readings"}, what: "met the clearing condition of an alarm with newer values, so the fault may persist",
 		advice: "set --timestamp-by '$time', so that the rule goes by the time of measurement"},
 	OtherDevice: {noun: record, what: "named another device than the sender", advice: "write payload.deviceId to read the payload's field",
@@ -75,7 +88,9 @@ var wordings = map[Kind]wording{
 		advice: "that is expected if a database uses such a time for infinity; otherwise check the unit in the schema"},
 	Gap: {noun: noun{"step was", "steps were"}, what: "left out because of a gap of up to SPAN between two readings", advice: "make HOLD longer than the gap"},
 	Restart: {noun: noun{"drop of a counter was", "drops of a counter were"}, what: "counted as a restart from zero",
-		advice: "a mere glitch makes the total too high, unless INCREASE has the largest plausible step as its second argument"},
+		advice: "a mere glitch makes the total too high; run gemello pipeline upgrade, after which INCREASE skips glitches"},
+	Spike: {noun: noun{"spike or dip of a counter was", "spikes or dips of a counter were"}, what: "counted in one row and taken back in a later one, so only the sum of those rows is right",
+		advice: "remove the device's wrong readings with gemello history void, which corrects both rows in queries and in pipelines with the setting repair"},
 	Implausible: {noun: noun{"jump of a counter was", "jumps of a counter were"}, what: "left out as implausible",
 		advice: "that is expected after a glitch or for a replaced meter; otherwise raise the second argument of INCREASE"},
 	ActorFailed: {noun: noun{"call of the actor", "calls of the actor"}, what: "failed and had no effect",
@@ -129,12 +144,14 @@ func (c *Count) line(r Remedies) string {
 	number := strconv.FormatInt(c.N, 10)
 	if c.Rough {
 		number = "about " + number
+	} else if w.sampled {
+		number = "at least " + number
 	}
 	what := strings.Replace(w.what, "SPAN", spanText(c.Span), 1) + c.sendersText()
 	if c.Last != 0 {
 		what += ", last at " + c.Last.Time().Format(time.RFC3339)
 	}
-	advice := r.advice(c.Kind)
+	advice := c.withMember(r.advice(c.Kind))
 	if r.rule && c.Kind == OutOfOrder && c.Span > windows.Hour { // the limit of --out-of-order
 		advice = "no rule can wait that long; unless the device uploads late, correct its clock or time zone, or set max_age in its driver"
 	}
@@ -142,6 +159,16 @@ func (c *Count) line(r Remedies) string {
 		what += " (" + c.Example + ")"
 	}
 	return fmt.Sprintf("%s %s %s; %s", number, subject, what, advice)
+}
+
+// withMember puts the member that tells two series apart into some advice.
+func (c *Count) withMember(advice string) string {
+	member := cmp.Or(c.Member, "MEMBER")
+	column := member
+	if strings.HasPrefix(strings.ToLower(member), "tags.") { // or SQL warns that these are not the twin's tags
+		column = "payload." + member
+	}
+	return strings.NewReplacer("MEMBER", member, "COLUMN", column).Replace(advice)
 }
 
 const namedSenders = 3

@@ -27,6 +27,7 @@ type Count struct {
 	Rough   bool         `json:",omitempty"` // N is an estimate
 	Span    windows.Tick `json:",omitempty"` // the longest of any event
 	Example string       `json:",omitempty"` // short and printable
+	Member  string       `json:",omitempty"` // of the event in Example
 	Senders []Sender     `json:",omitempty"` // the most frequent ones, in no order
 	Last    windows.Tick `json:",omitempty"` // when a Week got the newest event; 0 in other tallies
 
@@ -69,7 +70,7 @@ func (t *Tally) add(e *Event, described int64) {
 	// The example is renewed whenever the count doubles, so a first odd record does not hide the usual cause.
 	if c.N < described || bits.Len64(uint64(c.N+n)) > bits.Len64(uint64(c.N)) {
 		c.Example = e.example()
-		c.Cause = e.Cause
+		c.Cause, c.Member = e.Cause, memberName(e.Member)
 	}
 	c.N, c.Span, c.Rough = c.N+n, max(c.Span, e.Span), c.Rough || e.Rough
 	switch name := e.Sender[:min(len(e.Sender), maxName)]; {
@@ -142,7 +143,7 @@ func (t *Tally) Overlay(other Tally) {
 func (c *Count) merge(other Count) {
 	if other.Last > c.Last || (other.Last == c.Last && other.N > c.N) {
 		c.Example = other.Example
-		c.Cause = other.Cause
+		c.Cause, c.Member = other.Cause, other.Member
 		c.Last = other.Last
 	}
 	c.N, c.Span, c.Rough = c.N+other.N, max(c.Span, other.Span), c.Rough || other.Rough

@@ -167,23 +167,6 @@ func lastValue(series []point, s span, hold int64) (last any) {
 	return last
 }
 
-func increase(series []point, s span, hold int64) any {
-	if lastValue(series, s, hold) == nil {
-		return nil
-	}
-	total := 0.0
-	for i := 1; i < len(series); i++ {
-		switch before, p := series[i-1], series[i]; {
-		case !s.contains(p.at) || p.at-before.at > hold:
-		case (before.value-p.value)*10 > before.value:
-			total += p.value
-		default:
-			total += p.value - before.value
-		}
-	}
-	return total
-}
-
 // overTime returns TIME_AVG(x) and TIME_WHEN(x > 5).
 func overTime(series []point, s span, hold int64) (mean any, seconds float64) {
 	var area, covered float64
