@@ -30,5 +30,8 @@ func (n *Node) followLatest() {
 	if n.settings.Has(settings.SnapshotsReady) {
 		n.Registry.ReadNaN()
 	}
+	if n.settings.Has(settings.CorrectionsReady) {
+		n.Registry.ReadTopics()
+	}
 	n.Registry.FollowLatestPeriod(period)
 }

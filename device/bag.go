@@ -18,6 +18,19 @@ func (b Bag) Property(name string) (value string, ok bool) {
 	return "", false
 }
 
+// HasTopic reports whether the bag may have the MQTT topic of its message. Unlike [Bag.Topic], it allocates nothing.
+func (b Bag) HasTopic() bool { return strings.Contains(string(b), "topic=") }
+
+// Topic returns the MQTT topic of a message, or "" if the message came in another way.
+func (b Bag) Topic() string {
+	if !b.HasTopic() {
+		return ""
+	}
+
+	topic, _ := b.Property("topic")
+	return topic
+}
+
 // EachApplicationProperty calls yield for each application property, until yield returns false.
 func (b Bag) EachApplicationProperty(yield func(name, value string) bool) {
 	for pair := range strings.SplitSeq(string(b), "&") {

@@ -20,6 +20,7 @@ import (
 //	[0,{"power":true},[],1,"plug"]         a reading with [Reading.Type]
 //	"the payload is not CSV"               why a part of the message, or all of it, cannot be read
 //	[]                                     the message has no events
+//	{"shared":{"serial":"A1"},…}           the first line of a large batch: see [Shared]
 //	{"original":"[0,{\"power\":false}]\n"}  the last line if the owner has corrected the readings
 type Readings []byte
 
@@ -100,6 +101,11 @@ func (r Readings) AppendReading(one Reading) Readings {
 // All yields the lines in order. A malformed line is yielded as an error.
 func (r Readings) All() iter.Seq[Reading] {
 	return func(yield func(Reading) bool) {
+		if r.HasShared() {
+			r.allWithShared(yield)
+			return
+		}
+
 		for line := range bytes.Lines(r) {
 			if isReading := string(line) != NoReadings && line[0] != '{'; isReading && !yield(parseReading(line)) {
 				return
@@ -180,10 +186,12 @@ func parseReading(line []byte) (r Reading) {
 		r.JSON, r.Unfit, r.FirstField = cutMarks(rest)
 	}
 	if !bytes.HasSuffix(r.JSON, []byte("}")) {
-		return Reading{Error: []byte(`"the stored reading is malformed"`)}
+		return malformedReading()
 	}
 	return r
 }
+
+func malformedReading() Reading { return Reading{Error: []byte(`"the stored reading is malformed"`)} }
 
 // cutType takes the name of the type from the end of a reading's elements.
 func cutType(text []byte) (rest, name []byte) {

@@ -60,6 +60,7 @@ func TestAReadingKeepsItsMarks(t *testing.T) {
 
 func FuzzReadings(f *testing.F) {
 	f.Add([]byte("[1,{}]\n\"error\"\n[]\n[1,{},[\"t\"],1]\n"))
+	f.Add([]byte("{\"shared\":{\"a\":1},\"fields\":{},\"type\":\"t\"}\n[1,{}]\n"))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		Readings(b).Single()
 		for r := range Readings(b).All() {

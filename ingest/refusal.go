@@ -37,3 +37,11 @@ func AddrPort(a net.Addr) netip.AddrPort {
 	}
 	return ap
 }
+
+// Neighborhood returns the addresses that count as one when failed sign-ins are limited: an IPv4 address,
+// or the /64 of an IPv6 address, which is what one customer has. It is invalid for an invalid address.
+func Neighborhood(a netip.Addr) netip.Prefix {
+	a = a.Unmap()
+	network, _ := a.Prefix(min(a.BitLen(), 64)) // the length fits the address
+	return network
+}

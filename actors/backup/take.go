@@ -112,7 +112,7 @@ func (t *taker) gather(ctx context.Context) (err error) {
 		t.header.Announce(backupfile.KindTopic)
 	}
 
-	t.values = t.Settings.Snapshot()
+	t.values = t.Settings.Backup()
 	t.header.HubID, err = hubID(t.values)
 	if err != nil {
 		return err

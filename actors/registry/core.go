@@ -75,7 +75,7 @@ func (h *devicesHooks) Restore(ctx context.Context, r host.Restoring) (host.Core
 // end its twin history or its latest values.
 func (h *devicesHooks) Differs(c host.Core) bool {
 	return c.(*devicesCore).RoutesHash() != h.registry.router.Plan().Hash() || h.switchesHistory(c.(*devicesCore)) ||
-		c.(*devicesCore).LatestPeriod() < h.registry.wantedLatestPeriod() || (h.registry.readsNaN.Load() && c.(*devicesCore).SkipsNaN())
+		c.(*devicesCore).LatestPeriod() < h.registry.wantedLatestPeriod() || h.registry.hasNewerLatestRules(c.(*devicesCore).Core)
 }
 
 // Change switches the core to the node's routing plan, and starts or ends its twin history and its
@@ -90,8 +90,8 @@ func (h *devicesHooks) Change(c host.Core) (bool, error) {
 	if switched {
 		h.Noted(c) // live queries must drop the discarded values, even if no record follows
 	}
-	nan := h.registry.readsNaN.Load() && c.(*devicesCore).ReadNaN()
-	return routes || history || switched || nan, err
+	upgraded := h.registry.upgradeLatestRules(c.(*devicesCore).Core)
+	return routes || history || switched || upgraded, err
 }
 
 // Reapplied implements host.Hooks. Devices are no pipelines: their state is never given up.
@@ -178,9 +178,7 @@ func (reg *Registry) restoreDevices(ctx context.Context, p int32, r host.Restori
 	if r.Checkpoint == nil {
 		d.Skip(offsets.Start)
 		d.SwitchLatest(reg.wantedLatestPeriod()) // a new core needs no barrier
-		if reg.readsNaN.Load() {
-			d.ReadNaN()
-		}
+		reg.upgradeLatestRules(d)
 		return c, offsets.Start, nil
 	}
 	if err := reg.rebuildDevices(ctx, p, r, d); err != nil {

@@ -101,6 +101,7 @@ type Registry struct {
 	identityChanged  atomic.Pointer[func(context.Context, device.Ref)]
 	latestPeriod     atomic.Uint32 // the latest.Period that the cores should be in
 	readsNaN         atomic.Bool   // see ReadNaN
+	readsTopics      atomic.Bool   // see ReadTopics
 	allStoreRefusals atomic.Bool   // Options.StoresRefusals has reported true
 
 	feedbackWaits, fileWaits *noticeWaits

@@ -18,7 +18,7 @@ func CheckRepartition(key string) error {
 	switch kind, _, _ := strings.Cut(key, "/"); kind {
 	case "hub", "policies", "ipfilter", "routing", "edge-routes", "rules", "cluster", "server-ca", "admin-token", "files-key",
 		"bridge-sessions", "id-scope", "enrollment-group", "linked-hub", "device-ca", "user", "configuration", "update", "pipeline-fields", "deleted-type",
-		"reference", "reference-data", "reference-problem", "edge-file", "edge-file-data", LatestValues, AlarmTopic, "dashboard", "dashboard-picture", "device-type", "type-reread", "mqtt-rule", "origin":
+		"reference", "reference-data", "reference-problem", "edge-file", "edge-file-data", LatestValues, AlarmTopic, "dashboard", "dashboard-picture", "device-type", "type-reread", "mqtt-rule", "mqtt-login", "origin":
 		// These name no partition and no offset.
 	case "topic-managed":
 		// A restore creates the topic again.

@@ -43,8 +43,9 @@ type Settings struct {
 	// takeTurn waits after an attempt of Transact that failed, see pauseBetween.
 	takeTurn func(ctx context.Context, attempt int) bool
 
-	mu     sync.Mutex // guards the following; nothing is called while it is held
-	values map[string][]byte
+	mu          sync.Mutex        // guards the following; nothing is called while it is held
+	values      map[string][]byte // without the assignments
+	assignments assignments
 	// written has the version of the newest record of each key, see Written.
 	written map[string]uint64
 	// changedAt has the timestamp of the record that gave each key its value.
@@ -67,7 +68,8 @@ func Open(ctx context.Context, log *eventlog.Log, topic string) (*Settings, erro
 		log: log, topic: topic, Changed: make(chan struct{}, 1), changing: make(chan struct{}, 1),
 		values: map[string][]byte{}, written: map[string]uint64{}, changedAt: map[string]time.Time{},
 		changed: make(chan struct{}), moved: make(chan struct{}),
-		takeTurn: pauseBetween,
+		assignments: assignments{values: map[string][]byte{}},
+		takeTurn:    pauseBetween,
 	}
 	s.catchUp = newSharedCall(s.CatchUp)
 	o, err := log.Offsets(ctx, topic)
@@ -113,15 +115,19 @@ func (s *Settings) apply(records []*eventlog.Record, next int64) {
 		if r.Offset < s.position {
 			continue
 		}
+		values := s.valuesOf(string(r.Key))
+		if isAssignment(string(r.Key)) {
+			s.assignments.noteChange(string(r.Key), uint64(r.Offset)+1)
+		}
 		if r.Value == nil {
-			delete(s.values, string(r.Key))
+			delete(values, string(r.Key))
 			delete(s.written, string(r.Key))
 			delete(s.changedAt, string(r.Key))
 		} else {
-			if !slices.Equal(s.values[string(r.Key)], r.Value) {
+			if !slices.Equal(values[string(r.Key)], r.Value) {
 				s.changedAt[string(r.Key)] = r.Timestamp
 			}
-			s.values[string(r.Key)] = slices.Clone(r.Value)
+			values[string(r.Key)] = slices.Clone(r.Value)
 			s.written[string(r.Key)] = uint64(r.Offset) + 1
 		}
 		s.ownCame = s.ownCame || s.own != "" && transactionOf(r) == s.own
@@ -189,7 +195,7 @@ func (s *Settings) Version() uint64 {
 func (s *Settings) Versioned(key string) (value []byte, version uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.values[key], s.version
+	return s.valuesOf(key)[key], s.version
 }
 
 // Written returns the version in which a setting was written last, if only with the value
@@ -209,11 +215,21 @@ func (s *Settings) ChangedAt(key string) time.Time {
 }
 
 // Snapshot copies the settings as they are at one version, without the members of the
-// moment and what is true of this log alone.
-func (s *Settings) Snapshot() map[string][]byte {
-	all := s.all()
-	maps.DeleteFunc(all, func(key string, _ []byte) bool { return OfTheLog(key) })
-	return all
+// moment, what is true of this log alone, and the assignments of sensors.
+func (s *Settings) Snapshot() map[string][]byte { return withoutTheLog(s.all()) }
+
+// Backup is [Settings.Snapshot] with the assignments of sensors.
+func (s *Settings) Backup() map[string][]byte {
+	s.mu.Lock()
+	all := maps.Clone(s.values)
+	maps.Copy(all, s.assignments.values)
+	s.mu.Unlock()
+	return withoutTheLog(all)
+}
+
+func withoutTheLog(values map[string][]byte) map[string][]byte {
+	maps.DeleteFunc(values, func(key string, _ []byte) bool { return OfTheLog(key) })
+	return values
 }
 
 func (s *Settings) all() map[string][]byte {

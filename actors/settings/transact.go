@@ -55,8 +55,9 @@ var errContended = errors.New("other nodes changed the settings at the same time
 // A commit whose answer is lost may have been made. Its records carry an id, by which step 2
 // of the next attempt finds them, whatever was written over them since.
 //
-// change may be called several times and must not keep values or alter what is in them;
-// its error ends the transaction. No entries are no change. In the dry run of a
+// change may be called several times and must not keep values or alter what is in them.
+// They lack the assignments of sensors, which change can read with [Settings.SensorsSince].
+// Its error ends the transaction. No entries are no change. In the dry run of a
 // [resource.Request], Transact calls change and writes nothing.
 func (s *Settings) Transact(ctx context.Context, change func(values map[string][]byte) ([]Entry, error)) (failure error) {
 	if resource.RequestOf(ctx).DryRun {

@@ -20,6 +20,7 @@
 //   - A field is unfit from a reading that says so until a good value that is at least as new. The last
 //     good value stays. A message without readings ends that state for all fields, because the sender
 //     has lost its type.
+//   - If bare values on two MQTT topics have the same name, each is also a field that is named like its topic.
 //   - At the limits, a new field displaces the field that was updated least recently. The fields of
 //     one message never displace each other.
 //

@@ -272,7 +272,9 @@ func (m *Merger) add(text []byte) {
 	m.out = append(append(append(m.out, 0, 0, 0, 0, 0, 0), m.path...), text...)
 	m.stamp(at)
 	m.next = len(m.out)
-	m.count++
+	if !m.out.isTopic(at) {
+		m.count++
+	}
 	word, bit := m.knownBit(m.path)
 	*word |= bit
 }
@@ -282,7 +284,9 @@ func (m *Merger) removeConflicts() {
 	m.count = 0
 	for at := headerSize; at < len(m.out); {
 		value, end := m.out.bounds(at)
-		m.count++
+		if !m.out.isTopic(at) {
+			m.count++
+		}
 		// Of two paths, the shorter one can only be a prefix if a name of the longer one ends with it.
 		path := m.out[at+fieldHead : value]
 		n := min(len(path), len(m.path))
@@ -312,7 +316,9 @@ func (m *Merger) evict() bool {
 
 func (m *Merger) remove(at int) {
 	_, end := m.out.bounds(at)
+	if !m.out.isTopic(at) {
+		m.count--
+	}
 	m.out = slices.Delete(m.out, at, end)
 	m.next = at
-	m.count--
 }

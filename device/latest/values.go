@@ -36,6 +36,8 @@ const (
 	// time of the first as its value.
 	unfitPrefix = 0xfe
 	timeSize    = 6
+	// topicPrefix likewise begins the path of an entry with the MQTT topic of a bare value: see topics.go.
+	topicPrefix = 0xfd
 	// typedBit is the highest bit of a value's length. It says that the path begins with a field of a type.
 	typedAt  = 2
 	typedBit = 0x80
@@ -77,6 +79,11 @@ func (v Values) bounds(at int) (value, end int) {
 	value = at + fieldHead + int(v[at])
 	return value, value + int(binary.LittleEndian.Uint16(v[at+1:])&^(typedBit<<8))
 }
+
+// isValue reports whether the entry at an offset is the value of a field, and no note about a field.
+func (v Values) isValue(at int) bool { return !v.isUnfit(at) && !v.isTopic(at) }
+
+func (v Values) isTopic(at int) bool { return v[at+fieldHead] == topicPrefix }
 
 func (v Values) isTyped(at int) bool { return v[at+typedAt]&typedBit != 0 }
 
@@ -128,7 +135,7 @@ func (v Values) Fields() []Field { return v.below(nil) }
 // below returns the fields whose encoded path has a prefix, sorted and without the prefix.
 func (v Values) below(prefix []byte) (fields []Field) {
 	for at, path := range v.all() {
-		if len(path) > len(prefix) && hasPrefix(path, prefix) && !v.isUnfit(at) {
+		if len(path) > len(prefix) && hasPrefix(path, prefix) && v.isValue(at) {
 			value, end := v.bounds(at)
 			fields = append(fields, Field{
 				Names: strings.Split(string(path[len(prefix):len(path)-1]), "\xff"),
@@ -152,7 +159,7 @@ func (v Values) Find(names []string) (text string, used int) {
 	wanted := v.appendPath(room[:0], names)
 	for at, path := range v.all() {
 		switch {
-		case v.isUnfit(at):
+		case !v.isValue(at):
 		case hasPrefix(wanted, path):
 			for _, c := range path {
 				if c == endOfName {

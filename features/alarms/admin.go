@@ -17,6 +17,7 @@ import (
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/device/latest"
+	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/features/alarms/alarmapi"
 	"github.com/gemello/gemello/features/alarms/conditions"
 	"github.com/gemello/gemello/features/alarms/engine"
@@ -126,6 +127,7 @@ func adviseOnMemory(ctx context.Context, p *hub.Parts, rule alarm.Rule, others [
 func advise(ctx context.Context, p *hub.Parts, needs Needs, rule alarm.Rule) []string {
 	sample, _ := p.Actors.Fields(ctx, conditions.Source(rule), pipeline.Payload{}) // a warning is not worth failing the request
 	warnings := append(conditions.Warnings(rule, sample), conditions.TwinWarnings(rule, someDevices(ctx, p.Actors.Registry))...)
+	warnings = append(warnings, conditions.SeriesWarnings(rule, sample, selector(ctx, p, rule))...)
 	warnings = append(warnings, needs.RuleWarnings(rule)...)
 	if rule.ReadsDevices() || !rule.PerDevice() || sample != nil && sample.Records() > 0 {
 		return warnings
@@ -158,6 +160,28 @@ func someDevices(ctx context.Context, devices tryout.Devices) iter.Seq[*device.D
 				}
 			}
 		}
+	}
+}
+
+// selector returns a function that reports whether a rule selects a device. It reads only a few twins, and counts
+// the other devices as not selected.
+func selector(ctx context.Context, p *hub.Parts, rule alarm.Rule) func(deviceID string) bool {
+	const most = 20
+	compiled, err := conditions.Compile(rule, 0)
+	selected := map[string]bool{}
+
+	return func(id string) bool {
+		if err != nil || compiled.Devices == nil {
+			return true
+		}
+
+		if _, known := selected[id]; !known && len(selected) < most {
+			ctx, cancel := context.WithTimeout(ctx, time.Second)
+			defer cancel()
+			doc, err := p.Actors.Registry.Twin(ctx, device.Ref{Device: id})
+			selected[id] = err == nil && compiled.Devices.Match(&query.Twin{Document: &doc})
+		}
+		return selected[id]
 	}
 }
 

@@ -70,7 +70,7 @@ func (c Converter) field(topic string, m Match) string {
 	if m.nameEnd == 0 {
 		return barevalue.DistinctField(topic, m.Name)
 	}
-	before, after := topic[:m.nameEnd-len(m.Name)], topic[m.nameEnd:]
+	before, after := topic[:m.nameStart], topic[m.nameEnd:]
 	if distinct := barevalue.DistinctField(after, ""); distinct != "" && !c.LastLevel {
 		return distinct
 	}

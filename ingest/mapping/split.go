@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/mapping/barevalue"
+	"github.com/gemello/gemello/ingest/mapping/batch"
 )
 
 const (
@@ -35,21 +36,23 @@ var (
 //
 // A driver thus reads a batch in the same way with and without a rule, and the members of an element
 // cannot collide with outer members. Every element is in exactly one sensor's message or in the rest.
-// Bytes are copied and never encoded again, so large numbers keep their digits.
+// Only an element under a key changes its shape: see [batch.Batch.Unkeyed].
 type Split struct {
 	// Problem says why some or all of the publication belongs to no sensor, or is nil.
 	Problem error
 
 	publication Publication
-	match       Match // has a name if the whole publication belongs to one sensor
-	batch       batch
+	match       Match
+	whole       string // the name of the sensor to which the whole publication belongs, or ""
+	batch       batch.Batch
+	byKeys      bool
 	sensors     []sensor
-	unnamed     []int // indexes of batch.elements
+	unnamed     []int // indexes of batch.Elements
 }
 
 type sensor struct {
 	name     string
-	elements []int // indexes of batch.elements
+	elements []int // indexes of batch.Elements
 }
 
 // Split finds the sensors of a publication. It reports false if Match rejects the topic, or if the publication
@@ -59,34 +62,51 @@ func (p *Pattern) Split(publication Publication) (Split, bool) {
 		return Split{}, false
 	}
 	match, ok := p.Match(publication.Topic)
-	s := Split{publication: publication, match: match}
-	switch {
-	case !ok:
-	case len(match.Name) > MaxName:
-		s.match.Name, s.Problem = "", ErrNoName
-	case p.nameFrom != "":
-		s.batch = readBatch(device.JSONText(publication.Payload), p.each)
-		s.group(p.nameFrom)
+	if !ok {
+		return Split{}, false
 	}
-	return s, ok
+
+	s := Split{publication: publication, match: match, byKeys: p.byKeys}
+	names := namer{parts: p.parts, match: &match}
+	if p.readsPayload {
+		s.group(p.each, &names)
+		return s, true
+	}
+
+	if name := names.name(nil); len(name) <= MaxName {
+		s.whole = name
+	} else {
+		s.Problem = ErrNoName
+	}
+	return s, true
 }
 
-// group assigns the batch's elements to sensors, in the order in which their names first appear.
-func (s *Split) group(nameFrom string) {
+// group assigns the payload's elements to sensors, in the order in which their names first appear.
+func (s *Split) group(each string, names *namer) {
+	elements, isJSON := batch.Read(device.JSONText(s.publication.Payload), each, s.byKeys)
+	if !isJSON {
+		s.Problem = ErrNotJSON
+		return
+	}
+	s.batch = elements
+
 	// The topic counts twice, because placeholders repeat its levels.
 	perPart := partOverhead + 2*len(s.publication.Topic) + ingest.MessageSize(len(s.publication.ContentType), s.publication.Properties)
 	byName, room := map[string]int{}, maxExpansion
-	for i, e := range s.batch.elements {
-		name := nameAt(e.text, nameFrom)
+	for i := range s.batch.Elements {
+		e := &s.batch.Elements[i]
+		name := names.name(e)
 		at, known := byName[name]
-		cost := len(e.in.before) + len(e.in.after)
-		if !known {
-			cost += perPart
-		} else if own := s.sensors[at].elements; s.batch.elements[own[len(own)-1]].in == e.in {
-			cost = 0
+
+		cost := perPart + e.Repeats(nil)
+		if known {
+			own := s.sensors[at].elements
+			cost = e.Repeats(&s.batch.Elements[own[len(own)-1]])
 		}
+
 		switch {
-		case e.text == nil:
+		case e.IsBase(): // the following records take its fields with them
+		case e.IsEmpty():
 			s.unnamed = append(s.unnamed, i)
 		case name == "" || len(name) > MaxName || !utf8.ValidString(name):
 			s.unnamed, s.Problem = append(s.unnamed, i), ErrNoName
@@ -99,16 +119,15 @@ func (s *Split) group(nameFrom string) {
 			s.sensors, room = append(s.sensors, sensor{name, []int{i}}), room-cost
 		}
 	}
-	if s.batch.elements == nil && s.batch.before == nil {
-		s.Problem = ErrNotJSON
-	} else if len(s.sensors) == 1 && len(s.unnamed) == 0 {
-		s.match.Name = s.sensors[0].name
+
+	if len(s.sensors) == 1 && len(s.unnamed) == 0 && !s.byKeys {
+		s.whole = s.sensors[0].name
 	}
 }
 
 // Len returns the number of sensors. Their names are distinct.
 func (s *Split) Len() int {
-	if s.match.Name != "" {
+	if s.whole != "" {
 		return 1
 	}
 	return len(s.sensors)
@@ -116,8 +135,8 @@ func (s *Split) Len() int {
 
 // Name returns the name of sensor i, as the gateway spells it.
 func (s *Split) Name(i int) string {
-	if s.match.Name != "" {
-		return s.match.Name
+	if s.whole != "" {
+		return s.whole
 	}
 	return s.sensors[i].name
 }
@@ -125,14 +144,16 @@ func (s *Split) Name(i int) string {
 // Whole reports whether there is one sensor, whose message is the same that the gateway would have stored
 // as its own. A caller that has that message need not call Telemetry.
 func (s *Split) Whole() bool {
-	return s.match.Name != "" && len(s.match.Properties) == 0 && barevalue.StartsDocument(s.publication.Payload)
+	return s.whole != "" && len(s.match.Properties) == 0 && barevalue.StartsDocument(s.publication.Payload)
 }
 
 // Telemetry returns the message of sensor i. The errors are those of Converter.Convert.
 func (s *Split) Telemetry(i int, c Converter) (Telemetry, error) {
 	p := s.publication
-	if s.match.Name == "" {
-		p.Payload = s.batch.payload(s.sensors[i].elements)
+	if s.byKeys {
+		p.Payload = s.batch.Unkeyed(s.sensors[i].elements)
+	} else if s.whole == "" {
+		p.Payload = s.batch.Payload(s.sensors[i].elements)
 	}
 	return c.Convert(p, s.match)
 }
@@ -153,6 +174,6 @@ func (s *Split) Rest(refused []int) (Publication, bool) {
 		return Publication{}, false
 	}
 	slices.Sort(elements)
-	p.Payload = s.batch.payload(elements)
+	p.Payload = s.batch.Payload(elements)
 	return p, true
 }

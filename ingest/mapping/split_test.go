@@ -64,7 +64,7 @@ func TestEachSensorGetsOnlyItsElements(t *testing.T) {
 		{"an empty batch is kept", "n", "m", `{"m":[ ]}`, `rest={"m":[ ]}`, nil},
 		{"a truncated batch is kept", "n", "", `[{"n":1},{"n"`, `rest=[{"n":1},{"n"`, ErrNotJSON},
 	} {
-		s, _ := compiled(t, Spec{Template: "#", NameFrom: c.nameFrom, Each: c.each}).Split(Publication{Topic: "t", Payload: []byte(c.payload)})
+		s, _ := compiled(t, Spec{Template: "#", NameFrom: NameParts{c.nameFrom}, Each: c.each}).Split(Publication{Topic: "t", Payload: []byte(c.payload)})
 		if got := strings.Join(partsOf(t, &s), " "); got != c.want || !errors.Is(s.Problem, c.problem) {
 			t.Errorf("%s:\ngot  %s (%v)\nwant %s", c.rule, got, s.Problem, c.want)
 		}
@@ -102,7 +102,7 @@ func TestABatchExpandsWithinItsLimitAndLosesNothing(t *testing.T) {
 		elements[i] = fmt.Sprintf(`{"n":%d}`, i)
 	}
 	payload := `{"outer":"` + strings.Repeat("x", 100_000) + `","m":[` + strings.Join(elements, ",") + "]}"
-	s, _ := compiled(t, Spec{Template: "#", NameFrom: "n", Each: "m"}).Split(Publication{Topic: "t", Payload: []byte(payload)})
+	s, _ := compiled(t, Spec{Template: "#", NameFrom: NameParts{"n"}, Each: "m"}).Split(Publication{Topic: "t", Payload: []byte(payload)})
 	all := strings.Join(partsOf(t, &s), "")
 	if n := strings.Count(all, `"n"`); n != len(elements) || len(all) > maxExpansion+len(payload) || !errors.Is(s.Problem, ErrExpansion) {
 		t.Errorf("%d elements in %d bytes: %v", n, len(all), s.Problem)
@@ -123,13 +123,14 @@ func TestANameInTheTopicAllocatesNothing(t *testing.T) {
 func TestSpecErrorsSayWhatToWrite(t *testing.T) {
 	t.Parallel()
 	for want, s := range map[string]Spec{
-		"is empty":          {NameFrom: "n"},
-		"write {deviceId}":  {Template: "a/#"},
-		"exactly one place": {Template: "{deviceId}", NameFrom: "n"},
-		"--each requires":   {Template: "{deviceId}", Each: "m"},
-		"the prefix":        {Template: "{deviceId}", Prefix: "a b"},
-		"with dots":         {Template: "a", NameFrom: "m[0].n"},
-		"topic to ignore":   {Template: "{deviceId}", Ignore: []string{"#/set"}},
+		"is empty":         {NameFrom: NameParts{"n"}},
+		"write {deviceId}": {Template: "a/#"},
+		"already":          {Template: "{deviceId}", NameFrom: NameParts{"{deviceId}"}},
+		"no placeholder":   {Template: "{deviceId}", NameFrom: NameParts{"{n}"}},
+		"--each requires":  {Template: "{deviceId}", Each: "m"},
+		"the prefix":       {Template: "{deviceId}", Prefix: "a b"},
+		"with dots":        {Template: "a", NameFrom: NameParts{"m[0].n"}},
+		"topic to ignore":  {Template: "{deviceId}", Ignore: []string{"#/set"}},
 	} {
 		if _, err := Compile(s); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%+v: got %v, want %q", s, err, want)
@@ -141,7 +142,7 @@ func TestSpecErrorsSayWhatToWrite(t *testing.T) {
 func FuzzSplit(f *testing.F) {
 	f.Add([]byte(`{"t":1,"m":[{"n":1},{"n":"b"},3]}`))
 	f.Add([]byte("{\"m\":[{\"n\":1,\"v\":nan}]}\n{\"n\":2}"))
-	p := compiled(f, Spec{Template: "#", NameFrom: "n", Each: "m"})
+	p := compiled(f, Spec{Template: "#", NameFrom: NameParts{"n"}, Each: "m"})
 	f.Fuzz(func(t *testing.T, payload []byte) {
 		s, _ := p.Split(Publication{Topic: "t", Payload: payload})
 		elements := len(s.unnamed)
@@ -151,12 +152,22 @@ func FuzzSplit(f *testing.F) {
 			if err != nil || again.Problem != nil || again.Len() != 1 || again.Name(0) != s.Name(i) || (json.Valid(payload) && !json.Valid(m.Body)) {
 				t.Fatalf("%q gets %q: %v, %v", s.Name(i), m.Body, err, again.Problem)
 			}
-			elements += len(again.batch.elements)
+			elements += countElements(&again)
 		}
-		if elements != len(s.batch.elements) {
-			t.Fatalf("the parts have %d of %d elements", elements, len(s.batch.elements))
+		if elements != countElements(&s) {
+			t.Fatalf("the parts have %d of %d elements", elements, countElements(&s))
 		}
 	})
+}
+
+// countElements leaves out SenML's records of base fields, which become part of other records.
+func countElements(s *Split) (n int) {
+	for i := range s.batch.Elements {
+		if !s.batch.Elements[i].IsBase() {
+			n++
+		}
+	}
+	return n
 }
 
 func TestClearingARetainedMessageNamesNoSensor(t *testing.T) {

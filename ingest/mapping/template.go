@@ -29,8 +29,9 @@ type Template struct {
 }
 
 type level struct {
-	kind levelKind
-	text string // of a literal, or the name of a placeholder
+	kind   levelKind
+	text   string // of a literal, or the name of a placeholder
+	inName bool   // the placeholder is a part of a sensor's name
 }
 
 type levelKind uint8
@@ -85,11 +86,11 @@ func parseTemplate(s string) (t Template, named bool, err error) {
 				return Template{}, false, fmt.Errorf("topic template %q contains %s twice; replace one with +", s, text)
 			}
 			names = append(names, name)
-			t.levels = append(t.levels, level{kind, name})
+			t.levels = append(t.levels, level{kind, name, name == deviceIDName})
 		case strings.ContainsAny(text, "+#{}"):
 			return Template{}, false, fmt.Errorf("topic template %q: level %q mixes text with + # { or }; a wildcard or placeholder must be a whole level", s, text)
 		default:
-			t.levels = append(t.levels, level{literal, text})
+			t.levels = append(t.levels, level{kind: literal, text: text})
 		}
 	}
 	if t.rest && slices.Contains(levels, deviceIDLevels) {
@@ -99,6 +100,15 @@ func parseTemplate(s string) (t Template, named bool, err error) {
 }
 
 var placeholderName = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_-]*$`)
+
+// addToName makes a placeholder a part of the name. It reports false if the template has no such placeholder.
+func (t Template) addToName(name string) bool {
+	i := slices.IndexFunc(t.levels, func(l level) bool { return l.text == name && (l.kind == placeholder || l.kind == span) })
+	if i >= 0 {
+		t.levels[i].inName = true
+	}
+	return i >= 0
+}
 
 // Filter is the topic filter that admits all topics of the template.
 func (t Template) Filter() string {
@@ -123,7 +133,9 @@ func (t Template) Filter() string {
 type Match struct {
 	Name       string            // of the device; it may not be a valid device ID
 	Properties []ingest.Property // the other placeholders, in the order of the template
-	nameEnd    int               // the offset in the topic after Name, or 0 if no template found Name
+
+	// The offsets in the topic of the last placeholder that is a part of the name, or zeros.
+	nameStart, nameEnd int
 }
 
 // Match takes a topic apart. It reports false if the topic does not fit the template.
@@ -148,9 +160,12 @@ func (t Template) Match(topic string) (Match, bool) {
 		case l.kind == literal && text != l.text, named && text == "":
 			return Match{}, false
 		case named && l.text == deviceIDName:
-			m.Name, m.nameEnd = text, start+len(text)
+			m.Name = text
 		case named:
 			m.Properties = append(m.Properties, ingest.Property{Key: l.text, Value: text})
+		}
+		if l.inName {
+			m.nameStart, m.nameEnd = start, start+len(text)
 		}
 	}
 	if more && !t.rest {

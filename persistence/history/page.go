@@ -15,6 +15,9 @@ type Page interface {
 	IsWhole() bool
 	// HasModules reports whether a module can have sent one of the rows. It reads nothing.
 	HasModules() bool
+	// HasTopics reports whether one of the first rows has an MQTT topic. The filter must have the properties, which
+	// are read only if there are any. Call it before Row.
+	HasTopics() (bool, error)
 
 	// Vector returns the values of a column.
 	Vector(column int) (*Vector, error)

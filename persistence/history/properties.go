@@ -1,6 +1,7 @@
 package history
 
 import (
+	"bytes"
 	"encoding/base64"
 	"fmt"
 	"iter"
@@ -68,6 +69,9 @@ func EachProperty(properties []byte) iter.Seq2[string, string] {
 		}
 	}
 }
+
+// HasTopic reports whether the properties of a device's message seem to have its MQTT topic.
+func HasTopic(properties []byte) bool { return bytes.Contains(properties, []byte(`"topic":`)) }
 
 func cutQuoted(text string) (value, rest string, ok bool) {
 	quoted, err := strconv.QuotedPrefix(text)

@@ -21,6 +21,9 @@ type Filter struct {
 	Keys []string
 	// Columns are those that the caller needs. A batch may have more.
 	Columns Columns
+	// SampledProperties says that the caller needs the properties of only some rows. The log then leaves them out
+	// of most rows of a large part, because converting them takes longer than a simple query.
+	SampledProperties bool
 	// Measured, unless it is zero, says that the caller wants only the readings with these times of
 	// measurement. The reader may then skip files, but the caller must still select the readings.
 	Measured windows.Span

@@ -46,10 +46,9 @@ type Sample struct {
 	fields     int
 	truncated  bool
 	unreadable remark.Tally
-	origins    []origin // of the first records
+	kept       []keptEvent // see [Sample.TwoSeries]
+	keptBytes  int
 }
-
-type origin struct{ sender, topic string }
 
 // node is a field, with the members that were seen in it.
 type node struct {
@@ -97,10 +96,9 @@ func (s *Sample) AddRecord(value []byte, e *sql.Envelope, functions sql.Function
 			s.root.partial, s.truncated = true, true
 			return false
 		}
-		if len(s.origins) < maxCompared {
-			s.origins = append(s.origins, origin{string(e.Key), strings.Clone(topic[max(0, len(topic)-2*maxName):])})
-		}
-		s.add(&s.root, &wholePayload().AppendValues(nil, s.scanner.Env(0))[0], 0)
+		whole := &wholePayload().AppendValues(nil, s.scanner.Env(0))[0]
+		s.keep(e, topic, events, whole)
+		s.add(&s.root, whole, 0)
 		return true
 	})
 	if s.unreadable.Input++; events == 0 && skipped != "" {
@@ -192,16 +190,6 @@ func (s *Sample) Apart(paths [][]string) bool {
 		all.And(all, in)
 	}
 	return len(paths) > 1 && all.Sign() == 0
-}
-
-// EachTopic visits the sender and the MQTT topic of the records that have a field.
-func (s *Sample) EachTopic(path []string, visit func(sender, topic string)) {
-	in := s.root.recordsWith(path, new(big.Int))
-	for i, o := range s.origins {
-		if o.topic != "" && in.Bit(i) == 1 {
-			visit(o.sender, o.topic)
-		}
-	}
 }
 
 // recordsWith adds the records that have a member of the field, in any case, to a set, and returns the set.

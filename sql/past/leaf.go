@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/past/vectors"
+	"github.com/gemello/gemello/sql/twoseries"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/remark"
 	"github.com/gemello/gemello/windows/rowstore"
@@ -39,6 +40,7 @@ type leaf struct {
 	from, start windows.Tick
 
 	unseen []sql.PayloadField // the fields that have had no value so far
+	reader *twoseries.Reader  // nil unless a field could have two series
 	began  bool               // it has taken an event
 
 	groups    *windows.Operator // nil while there are none
@@ -64,6 +66,9 @@ func newLeaf(w *worker, q *sql.Query, maxBytes int) *leaf {
 	plans := w.run.q
 	l := &leaf{w: w, q: q, index: uint16(slices.Index(plans.leaves, q)), writes: slices.Contains(plans.Outputs, q), maxBytes: int64(maxBytes)}
 	l.unseen = q.PayloadFields()
+	if w.run.o.replay == nil {
+		l.reader = plans.seriesReaders[l.index]
+	}
 	if plan := w.run.series[l.index]; plan != nil {
 		l.series = &seriesWriter{seriesPlan: plan}
 	}
@@ -140,6 +145,9 @@ func (l *leaf) takeRow() error {
 	}
 	if w.part.info.Open {
 		w.noteOpen()
+	}
+	if w.part.watched && l.reader != nil {
+		l.inspectSeries()
 	}
 
 	if q.Window != nil {

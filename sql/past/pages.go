@@ -30,6 +30,7 @@ type pageReader struct {
 	fields     []int // all columns of the page
 
 	vectors []*history.Vector // of the fields; empty until a row of the current page needs them
+	sampled history.RowSet    // see sampleTopics
 	members []windows.Value
 	row     history.Row
 }
@@ -164,6 +165,9 @@ func (r *pageReader) selectRows(selected *history.RowSet) (single history.RowSet
 	if err := r.page.AddUnstored(&single); err != nil {
 		return single, err
 	}
+	if err := r.sampleTopics(selected, &single); err != nil {
+		return single, err
+	}
 	rows := *selected
 	if r.w.run.o.Measured && !r.goesByWindow() { // otherwise, the table has selected the rows
 		if err := r.page.KeepMeasured(&rows, r.w.part.measured, r.timeMember, &single); err != nil {
@@ -171,7 +175,7 @@ func (r *pageReader) selectRows(selected *history.RowSet) (single history.RowSet
 		}
 	}
 	rows.AndNot(&single)
-	var own history.RowSet // the single rows among rows
+	own := r.sampled // the single rows among rows
 	for _, l := range r.leaves {
 		if l.vectors == nil || r.needsReplayOfRows() {
 			own = rows
@@ -257,7 +261,7 @@ func (r *pageReader) knowsLabel() bool {
 
 // parse processes a row from its payload.
 func (r *pageReader) parse(i int) error {
-	if err := r.page.Row(i, r.w.part.columns, &r.row); err != nil {
+	if err := r.page.Row(i, r.withTopic(i, r.w.part.columns), &r.row); err != nil {
 		return err
 	}
 	return r.w.record(&r.row)
@@ -279,7 +283,7 @@ func (r *pageReader) show(i int) (err error) {
 	if w.source.labels && !knowsLabel {
 		columns |= history.Properties
 	}
-	if err := r.page.Row(i, columns, &r.row); err != nil {
+	if err := r.page.Row(i, r.withTopic(i, columns), &r.row); err != nil {
 		return err
 	}
 

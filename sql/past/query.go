@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/sql/syntax"
+	"github.com/gemello/gemello/sql/twoseries"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -73,14 +74,15 @@ type Query struct {
 	explained *Query // nil unless the text begins with EXPLAIN
 	analyzes  bool
 
-	leaves     []*sql.Query                // the plans that read records; their index identifies them in sort keys
-	lookback   map[*sql.Query]windows.Tick // by leaf: see planLookback
-	references map[string]*sql.Table
-	payload    pipeline.Payload
-	format     payload.Format
-	timed      bool // a leaf has TIMESTAMP BY
-	dedups     bool // a leaf has DEDUPLICATE BY
-	sorted     bool // the query has ORDER BY
+	leaves        []*sql.Query                // the plans that read records; their index identifies them in sort keys
+	seriesReaders []*twoseries.Reader         // by leaf; an element may be nil
+	lookback      map[*sql.Query]windows.Tick // by leaf: see planLookback
+	references    map[string]*sql.Table
+	payload       pipeline.Payload
+	format        payload.Format
+	timed         bool // a leaf has TIMESTAMP BY
+	dedups        bool // a leaf has DEDUPLICATE BY
+	sorted        bool // the query has ORDER BY
 }
 
 // Compile compiles the text of a query. An error is a [*syntax.Error] or [sql.Errors], unless it is about the
@@ -112,6 +114,12 @@ func compile(text string, o CompileOptions) (*Query, error) {
 	if err != nil {
 		return nil, err
 	}
+	var all []*sql.Query
+	for _, stage := range plan.Stages() {
+		all = append(all, stage.Queries...)
+	}
+	uses := sql.KeyUsesOf(all)
+
 	stages := map[*sql.Stage]*Query{}
 	for _, stage := range plan.Stages() {
 		if stage.Queries == nil {
@@ -121,6 +129,7 @@ func compile(text string, o CompileOptions) (*Query, error) {
 		if err := stages[stage].setOutputs(stage.Queries); err != nil {
 			return nil, err
 		}
+		stages[stage].planSeriesCheck(uses)
 	}
 	q := *stages[plan.Result]
 	q.Result, q.Parameters, q.ReadsClock = plan.Columns, plan.Parameters, plan.ReadsClock

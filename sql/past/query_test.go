@@ -145,15 +145,16 @@ func TestOnlyTheNeededDevicesAreRead(t *testing.T) {
 
 func TestOnlyTheNeededColumnsAreRead(t *testing.T) {
 	const position = history.Partition | history.Offset
+	const topics = history.Properties // of a field that could have two series
 	for query, want := range map[string]history.Columns{
-		"SELECT deviceId, MAX(t) FROM devices GROUP BY deviceId":                        0,
+		"SELECT deviceId, MAX(t) FROM devices GROUP BY deviceId":                        topics,
 		"SELECT COUNT(*) FROM devices TIMESTAMP BY at GROUP BY TumblingWindow(hour, 1)": 0,
 		"SELECT COUNT(*) FROM devices GROUP BY TumblingWindow(hour, 1)":                 history.Time,
 		"SELECT MAX(EventEnqueuedUtcTime) FROM devices":                                 history.Time,
 		"SELECT MAX(System.Timestamp()) FROM devices":                                   history.Time,
 		"SELECT MAX($twin.tags.a) FROM devices":                                         history.Module,
-		"SELECT LASTVALUE(t) FROM devices":                                              history.Time | position,
-		"SELECT t FROM devices":                                                         history.Time | position,
+		"SELECT LASTVALUE(t) FROM devices":                                              history.Time | position | topics,
+		"SELECT t FROM devices":                                                         history.Time | position | topics,
 		"SELECT * FROM devices":                                                         history.AllColumns,
 		"SELECT MAX(GetMetadataPropertyValue(devices, '[User].[a]')) FROM devices":      history.AllColumns,
 	} {

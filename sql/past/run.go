@@ -93,6 +93,7 @@ type part struct {
 	columns  history.Columns
 	measured windows.Span  // of the events that are wanted, with Options.Measured
 	byWindow bool          // see run.open
+	watched  bool          // see two_series.go
 	doubts   *doubts.Table // of the source
 	imports  history.Imports
 	// No sort key of the part comes before lowest, and none after cutoff is wanted. Both may be nil: see limit.go.
@@ -199,7 +200,11 @@ func (q *Query) runStage(ctx context.Context, options Options, input stageInput,
 		f := q.narrowFilter(source, o)
 		f.Paged, f.Fields = r.fields(source)
 		f.Moment = r.moment
-		measured := f.Measured
+		measured, needed := f.Measured, f.Columns
+		if needed&history.Properties == 0 && r.watchesTopics(source) {
+			f.Columns |= history.Properties
+			f.SampledProperties = true
+		}
 		if q.payload.Format == pipeline.Sparkplug { // a skipped file could have the birth that holds for a later one
 			f.Measured = windows.Span{}
 		}
@@ -220,7 +225,7 @@ func (q *Query) runStage(ctx context.Context, options Options, input stageInput,
 			continue
 		}
 		for _, p := range snapshot.Parts {
-			columns := f.Columns
+			columns := needed
 			if p.Info().Open { // for noteOpen
 				columns |= history.Properties
 			}
@@ -241,6 +246,7 @@ func (q *Query) runStage(ctx context.Context, options Options, input stageInput,
 	if o.replay != nil {
 		parts = o.replay.selectParts(q, parts)
 	}
+	r.chooseWatched(parts)
 	r.orderParts(parts)
 	r.planSeries()
 	r.orderForSeries(parts)

@@ -44,6 +44,7 @@ type worker struct {
 	rows     uint32       // that the record has given so far
 	rejected bool         // the current event has been counted in rejects
 	replayed replayed
+	series   seriesWatch
 }
 
 // sourceReader is what a worker has for one source.
@@ -130,6 +131,9 @@ func (w *worker) scan(p *part) (err error) {
 	}
 	if w.source.twins != nil {
 		w.firstRecorded, w.lastRecorded = p.recordedBetween()
+	}
+	if p.watched {
+		w.series.beginPart(p)
 	}
 	if w.source.states {
 		w.partState = p.state()
@@ -266,6 +270,7 @@ func (w *worker) enter(row *history.Row, measured windows.Tick) (wanted bool, er
 		w.arrival = arrival{row.Time, row.Offset}
 	}
 	w.rows, w.rejected = 0, false
+	w.series.properties, w.series.decided = row.Properties, false
 	return true, nil
 }
 
@@ -306,7 +311,7 @@ func (w *worker) decode(body []byte) error {
 	w.decoder.Reset(body)
 	defer func() {
 		w.decoder.Reset(nil)
-		e.Event, e.Share = 0, 0
+		e.Event, e.Share, w.series.text = 0, 0, nil
 	}()
 	batch, fault := w.decoder.Decode(&q.format)
 	switch {
@@ -323,6 +328,7 @@ func (w *worker) decode(body []byte) error {
 		text := batch.Events[i].JSON
 		w.rejected, e.Measured = false, measured
 		batch.Enter(i, e)
+		w.series.text = text
 		if fault := batch.Events[i].Err; fault != nil {
 			w.unreadable(fault.Detail, batch.Events[i].Raw)
 		} else if err := w.event(text); err != nil {

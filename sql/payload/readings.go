@@ -50,7 +50,9 @@ func (b *Batch) Enter(i int, e *sql.Envelope) {
 
 // splitReadings returns the readings of the current message as its events.
 func (d *Decoder) splitReadings() (Batch, *Error) {
+	size := 0 // with the shared members in each reading
 	for r := range device.Readings(d.Envelope.Readings).All() {
+		size += len(r.JSON)
 		if r.Error == nil {
 			d.out.events = append(d.out.events, Event{JSON: r.JSON, Raw: r.JSON, Measured: measured(d.Envelope, r.Time)})
 			continue
@@ -65,5 +67,5 @@ func (d *Decoder) splitReadings() (Batch, *Error) {
 	if len(events) == 1 && events[0].Err != nil {
 		return Batch{}, events[0].Err
 	}
-	return Batch{Events: events, Several: len(events) != 1, Size: len(d.Envelope.Readings)}, nil
+	return Batch{Events: events, Several: len(events) != 1, Size: max(size, len(d.Envelope.Readings))}, nil
 }

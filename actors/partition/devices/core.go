@@ -152,6 +152,9 @@ func (d *Core) Replay(e partition.Entry) error {
 		if n < len(e.Payload) {
 			d.ReadNaN()
 		}
+		if n+1 < len(e.Payload) {
+			d.ReadTopics()
+		}
 		return nil
 	}
 	return fmt.Errorf("cannot replay device state: unexpected journal entry type %d", e.Kind)

@@ -26,6 +26,9 @@ type latestSwitch struct {
 	// If readsNaN is set, the messages from the offset nanFrom on count even if they have a bare nan or inf.
 	readsNaN bool
 	nanFrom  int64
+	// If readsTopics is set, the topics of bare values count from the offset topicsFrom on. It implies readsNaN.
+	readsTopics bool
+	topicsFrom  int64
 }
 
 func (s latestSwitch) encode() []byte {
@@ -33,6 +36,10 @@ func (s latestSwitch) encode() []byte {
 	if s.readsNaN {
 		b[0] = 2
 		b = binary.AppendVarint(b, s.nanFrom)
+	}
+	if s.readsTopics {
+		b[0] = 3
+		b = binary.AppendVarint(b, s.topicsFrom)
 	}
 	return b
 }
@@ -42,10 +49,12 @@ func decodeLatestSwitch(b []byte) (s latestSwitch, err error) {
 	if b == nil {
 		return s, nil
 	}
-	if len(b) > 5 && (b[0] == 1 || b[0] == 2) {
+	if len(b) > 5 && b[0] >= 1 && b[0] <= 3 {
 		offset, n := binary.Varint(b[5:])
-		s = latestSwitch{period: latest.Period(binary.LittleEndian.Uint32(b[1:])), offset: offset, readsNaN: b[0] == 2}
-		s.nanFrom, _ = binary.Varint(b[5+max(n, 0):])
+		s = latestSwitch{period: latest.Period(binary.LittleEndian.Uint32(b[1:])), offset: offset, readsNaN: b[0] >= 2, readsTopics: b[0] == 3}
+		rest := b[5+max(n, 0):]
+		s.nanFrom, n = binary.Varint(rest)
+		s.topicsFrom, _ = binary.Varint(rest[max(n, 0):])
 		if slices.Equal(s.encode(), b) { // no part is missing or left over
 			return s, nil
 		}
@@ -87,11 +96,30 @@ func (d *Core) ReadNaN() bool {
 	return true
 }
 
+// SkipsTopics reports whether [Core.ReadTopics] has something to do.
+func (d *Core) SkipsTopics() bool {
+	return d.activity.period.On() && d.activity.readsNaN && !d.activity.readsTopics
+}
+
+// ReadTopics keeps the bare values of different topics apart from the core's position on, and reports whether
+// that is new. It needs a barrier, and must follow [Core.ReadNaN].
+func (d *Core) ReadTopics() bool {
+	if !d.SkipsTopics() {
+		return false
+	}
+	d.activity.readsTopics, d.activity.topicsFrom = true, d.position
+	d.saveLatestSwitch()
+	return true
+}
+
 func (d *Core) saveLatestSwitch() {
 	d.values.put(nameLatest, d.activity.encode())
 	d.unsaved++
 	entry := binary.AppendUvarint(nil, uint64(d.activity.period))
 	if d.activity.readsNaN {
+		entry = append(entry, 1)
+	}
+	if d.activity.readsTopics {
 		entry = append(entry, 1)
 	}
 	if !d.suppressed {
@@ -236,6 +264,22 @@ type latestMerger struct {
 
 // merge is [latest.Merger.Merge] for a record, whose body may be compressed.
 func (m *latestMerger) merge(old latest.Values, s *latestSwitch, r *partition.Record) (latest.Values, bool) {
+	values, ok := m.mergeBody(old, s, r)
+	if !ok || !s.readsTopics || r.Offset < s.topicsFrom {
+		return values, ok
+	}
+
+	bag := device.Bag(partition.Text(r.Header(device.HeaderBag)))
+	if !bag.HasTopic() {
+		return values, true
+	}
+	if name := latest.SoleMember(r.Value); name != nil {
+		values = m.KeepTopicsApart(old.In(s.period), name, bag.Topic())
+	}
+	return values, true
+}
+
+func (m *latestMerger) mergeBody(old latest.Values, s *latestSwitch, r *partition.Record) (latest.Values, bool) {
 	p, arrival := s.period, int64(r.Arrival/windows.Millisecond)
 	if readings := r.Header(device.HeaderReadings); len(readings) > 0 {
 		return m.MergeReadings(old, p, readings, arrival)

@@ -173,6 +173,9 @@ func TestLatestValuesEqualTheModelThroughCrashesAndLostStores(t *testing.T) {
 			if step >= 100 && f.core.SkipsNaN() { // without a flush, so that replays cross the switch
 				m.readsNaN = f.core.ReadNaN()
 			}
+			if step >= 110 {
+				f.core.ReadTopics()
+			}
 			for range 10 {
 				f.now += windows.Tick(g.IntN(30_000)) * windows.Millisecond
 				m.randomRecord(f, g)
@@ -297,7 +300,8 @@ func TestFormatPageShowsLatestValuesAsTheyAreStored(t *testing.T) {
 		"slot":     {slices.Concat(slot, store[string(slot)]), slices.Concat(documentedDevice(t, "slot-latest"), page)},
 		"device":   {stored, slices.Concat(documentedDevice(t, "device5"), page, documentedDevice(t, "device")[len(documentedDevice(t, "device5"))-1:])},
 		"switch":   {latestSwitch{period: 3, offset: 41}.encode(), documentedDevice(t, "period")},
-		"nan":      {latestSwitch{3, 41, true, 42}.encode(), documentedDevice(t, "period-nan")},
+		"nan":      {latestSwitch{3, 41, true, 42, false, 0}.encode(), documentedDevice(t, "period-nan")},
+		"topics":   {latestSwitch{3, 41, true, 42, true, 43}.encode(), documentedDevice(t, "period-topics")},
 	} {
 		if !bytes.Equal(c[0], c[1]) {
 			t.Errorf("%s: stored %x, but the page has %x", name, c[0], c[1])

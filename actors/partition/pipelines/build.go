@@ -137,6 +137,7 @@ func (p *pipeline) connect(root *sql.Query) {
 		}
 		nodes[q], p.nodes = n, append(p.nodes, n)
 	}
+	p.planSeries(root)
 	p.reader = p.newReader(p.nodes[0])
 	for _, n := range p.nodes[1:] {
 		if n.query.IsLeaf() {

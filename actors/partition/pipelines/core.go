@@ -114,8 +114,10 @@ type Core struct {
 	rare         rareRows
 	twins        twinState
 	references   references
-	watches      []*watch     // nil: nobody looks at a pipeline
-	other        bool         // the payload at hand names another device than its sender
+	watches      []*watch // nil: nobody looks at a pipeline
+	other        bool     // the payload at hand names another device than its sender
+	inspects     bool     // the current event is checked for two series
+	series       seriesWatch
 	inputAge     windows.Tick // of the newest record: see inputAgeOf
 	incomplete   bool         // the current record has HeaderIncomplete
 	row          sourceRow
@@ -388,7 +390,7 @@ func (c *Core) describe(r *partition.Record) bool {
 	*e = sql.Envelope{} // filled in place: a composite literal would be built elsewhere and copied
 	e.Enqueued, e.Processed, e.Partition, e.Key, e.Offset = r.Arrival, r.Arrival, c.o.Partition, r.Key, r.Offset
 	e.Property, e.Properties, e.System = c.property, c.properties, c.system
-	c.headers = r
+	c.headers, c.series.hasTopic = r, false
 	if !c.readsMessages() {
 		c.row.read(r, e)
 		c.inputAge = inputAgeOf(r)
@@ -406,7 +408,9 @@ func (c *Core) describe(r *partition.Record) bool {
 			case device.HeaderGeneration:
 				e.GenerationID = partition.Text(h.Value)
 			case device.HeaderBag:
-				e.MessageID, e.CorrelationID = device.Bag(partition.Text(h.Value)).IDs()
+				bag := device.Bag(partition.Text(h.Value))
+				e.MessageID, e.CorrelationID = bag.IDs()
+				c.series.hasTopic = bag.HasTopic()
 			case device.HeaderReadings:
 				payload.SetReadings(e, h.Value)
 			}

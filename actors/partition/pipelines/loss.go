@@ -221,7 +221,7 @@ func (n *node) lastAffected(t windows.Tick) windows.Tick {
 		}
 		return q.Window.FinalEnd(t)
 	case sql.Hold:
-		return q.Window.FinalEnd(t + op.Valid)
+		return q.Window.FinalEnd(t + op.Lookback)
 	case sql.Deduplicate:
 		return t + op.Within
 	}

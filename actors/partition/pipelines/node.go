@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/twoseries"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/errkind"
 	"github.com/gemello/gemello/windows/remark"
@@ -37,6 +38,9 @@ type node struct {
 
 	closed closed // recent windows of the stage
 	past   pastTables
+
+	series      *twoseries.Reader // nil unless the node is a leaf with a field that could have two series
+	seriesScope uint64
 
 	// For the pipeline's graph. Leaves do not count rowsIn, and the node that writes the output does
 	// not count rowsOut: see counts.

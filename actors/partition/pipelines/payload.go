@@ -72,6 +72,7 @@ func (c *Core) readBatch(r *partition.Record, batch payload.Batch, fault *payloa
 			one.Value, one.Event = event.Raw, i+1
 		}
 		batch.Enter(i, &c.envelope)
+		c.series.text = event.JSON
 		var err error
 		if event.Err != nil {
 			err = c.unreadable(one, event.Err)
@@ -82,7 +83,7 @@ func (c *Core) readBatch(r *partition.Record, batch payload.Batch, fault *payloa
 			return err
 		}
 	}
-	*one = partition.Record{}
+	*one, c.series.text, c.series.event.JSON = partition.Record{}, nil, nil
 	c.summarize(r)
 	return nil
 }
@@ -150,6 +151,7 @@ func (c *Core) resetAlone() {
 // apply gives the event that was scanned last to the pipelines.
 func (c *Core) apply(r *partition.Record) error {
 	c.other = c.scanner.NamesOther(&c.envelope)
+	c.inspects = (c.series.hasTopic || r.Event > 0) && c.watchEvent(r)
 	if s := &c.sharing; len(s.shared) > 0 {
 		copy(s.visits, s.at)
 		for _, sh := range s.shared {

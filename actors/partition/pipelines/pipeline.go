@@ -243,6 +243,9 @@ func (p *pipeline) take(r *partition.Record, over []byte, event, ts windows.Tick
 	if accepted := p.query.Fits(p.env) && p.query.Accept(p.env); !p.valid(r) || !accepted {
 		return nil
 	}
+	if p.core.inspects {
+		p.inspectSeries()
+	}
 	switch {
 	case p.direct != nil:
 		return p.add(r, over, event, ts, before)

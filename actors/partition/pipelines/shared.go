@@ -203,6 +203,9 @@ func (p *pipeline) follow(r *partition.Record, accepted bool) error {
 			p.markOrphan(s.ts)
 		}
 		p.env.Timestamp = s.ts
+		if accepted && p.core.inspects {
+			p.inspectSeries()
+		}
 		switch {
 		case accepted && p.direct == nil:
 			err = p.project(r)

@@ -40,6 +40,9 @@ func envelopeOf(r *eventlog.Record, fromDevices bool) *sql.Envelope {
 	}
 
 	e := &sql.Envelope{Key: r.Key}
+	if fromDevices {
+		e.DeviceID, e.Enqueued = string(r.Key), windows.TickOf(r.Timestamp)
+	}
 	pipelines.ShowProperties(e, headers, fromDevices)
 	return e
 }

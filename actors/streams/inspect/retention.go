@@ -56,7 +56,7 @@ func (ins *Inspector) retentionWarning(topic string, span, retention windows.Tic
 func (ins *Inspector) addWindowSpans(spans map[string]windows.Tick, q *sql.Query, span windows.Tick) {
 	if q.Window != nil {
 		hold, _ := q.Operator.(sql.Hold)
-		span += q.Window.Size + q.Grace + hold.Valid
+		span += q.Window.Size + q.Grace + hold.Lookback
 	}
 	if q.Dedup != nil {
 		span += q.Dedup.Within

@@ -44,6 +44,9 @@ func (ins *Inspector) unknownFields(ctx context.Context, d *pipelines.Definition
 	samples := ins.sampleSources(ctx, queries, d.Payload(), all)
 
 	list := append(fields.Unknown(d.Query, queries, samples), ins.catalog.KeyWarnings(d, queries)...)
+	if sample := samples[sql.DevicesSource]; sample != nil {
+		list = append(list, streams.SourceWarnings(sample.TwoSeriesIn(queries).Lines("among the newest messages, "))...)
+	}
 	if !ins.runner.FollowsWriter(d, queries) { // in a chain, no row overtakes another
 		list = append(list, pipelines.LateAloneWarnings(d, queries)...)
 	}

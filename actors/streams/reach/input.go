@@ -42,7 +42,7 @@ func FirstInput(queries []*sql.Query, after windows.Tick) windows.Tick {
 		case w != nil:
 			// The first window needs its own records, and the older readings that HOLD carries into it.
 			hold, _ := q.Operator.(sql.Hold)
-			from = w.Start(w.EndFrom(from)) - hold.Valid
+			from = w.Start(w.EndFrom(from)) - hold.Lookback
 			if !w.StartInclusive {
 				from++
 			}

@@ -59,7 +59,7 @@ func newSensorsApplyCmd(a *cli.App) *cobra.Command {
 	fs.StringVar(&r.Via, "via", "", "device ID of the gateway")
 	fs.StringVar(&r.Template, "template", "", "topic filter, with {deviceId} at the level that names the sensor")
 	fs.StringArrayVar(&r.Ignore, "ignore", nil, "filter of topics that stay the gateway's own; repeat the flag for several filters")
-	fs.StringVar(&r.NameFrom, "name-from", "", "member of the payload that names the sensor, if the topic does not")
+	fs.StringArrayVar((*[]string)(&r.NameFrom), "name-from", nil, "member of the payload, {placeholder} of the template, or {key} that names the sensor; repeat the flag for a name of several parts")
 	fs.StringVar(&r.Each, "each", "", "array in the payload whose elements have the member of --name-from")
 	fs.StringVar(&r.Prefix, "prefix", "", "text that comes before the sensor's name in the ID of a new device")
 	fs.IntVar(&r.Create, "create", 0, "maximum number of devices that the rule may create")
@@ -117,7 +117,7 @@ func showSensorRule(f *cli.AdminFlags, args []string) error {
 		defer f.App.Warn(r.Problems...) // below a list that can be long
 		for _, row := range [][2]string{
 			{"rule", r.Name}, {"gateway", r.Via}, {"template", r.Template}, {"ignore", strings.Join(r.Ignore, " ")},
-			{"name from", r.NameFrom}, {"each", r.Each}, {"prefix", r.Prefix}, {"created", fmt.Sprintf("%d of %d", r.Created, r.Create)},
+			{"name from", strings.Join(r.NameFrom, " ")}, {"each", r.Each}, {"prefix", r.Prefix}, {"created", fmt.Sprintf("%d of %d", r.Created, r.Create)},
 		} {
 			if row[1] != "" {
 				w.Printf("%s\t%s\n", row[0], row[1])

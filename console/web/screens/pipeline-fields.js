@@ -16,7 +16,7 @@ const words = [
   { text: 'TumblingWindow(second, 10)', detail: 'consecutive 10 s windows' }, { text: "TumblingWindow(month, 1, 'UTC')", detail: 'calendar months in a time zone' }, { text: 'HoppingWindow(second, 60, 5)', detail: 'a 60 s window every 5 s' }, { text: 'System.Timestamp()', detail: 'window end time' },
   { text: 'SlidingWindow(second, 60)', detail: 'the last 60 s, at each change' }, { text: 'SessionWindow(minute, 5, 60)', detail: 'ends after 5 min of silence' }, { text: 'Windows(', detail: 'several windows' },
   { text: 'LIMIT DURATION(minute, 5)', detail: 'how far OVER looks back' }, ...['LAG', 'LAST', 'ISFIRST', 'AnomalyDetection_SpikeAndDip', 'AnomalyDetection_ChangePoint'].map((f) => ({ text: `${f}(`, detail: 'analytic function' })),
-  { text: 'HOLD Duration(hour, 1)', detail: 'how long a reading stays valid' }, ...['TIME_AVG', 'TIME_WHEN', 'INCREASE'].map((f) => ({ text: `${f}(`, detail: 'aggregate with HOLD' })),
+  { text: 'HOLD Duration(hour, 1)', detail: 'how long a reading stays valid' }, ...['TIME_AVG', 'TIME_WHEN', 'INCREASE', 'INTEGRAL'].map((f) => ({ text: `${f}(`, detail: 'aggregate with HOLD' })),
   ...twinSections.map((text) => ({ text, detail: text === '$tags.' ? 'tag at the event time' : 'device twin' })), { text: '$time', detail: 'time of measurement' },
   { text: 'COUNT(*)', detail: 'number of records' }, { text: 'COUNT(DISTINCT ', detail: 'number of distinct values' }, { text: 'PERCENTILE_CONT(0.95) OVER (ORDER BY ', detail: 'aggregate' },
   { text: 'TopOne() OVER (ORDER BY ', detail: 'first record in the given order' }, { text: 'COLLECT()', detail: 'all records as an array' }, ...['AVG', 'SUM', 'MIN', 'MAX', 'STDEV', 'VAR'].map((f) => ({ text: `${f}(`, detail: 'aggregate' })),

@@ -1,8 +1,6 @@
 package conditions
 
 import (
-	"bytes"
-
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/sql/logrecord"
@@ -15,15 +13,14 @@ func (e *Evaluator) describe(number int32) {
 	v.Enqueued, v.Processed, v.Partition, v.Key, v.Offset = r.Arrival, r.Arrival, number, r.Key, r.Offset
 	v.Twin, v.Event, v.Share = e.sender.Twin, 0, 0
 	e.mqttTopic, e.reading, e.doubtful = "", device.Reading{}, false
+	e.messages, e.inspectsBatch = e.messages+1, false
 	if e.topic != "" {
 		return
 	}
 	v.DeviceID, v.ModuleID = partition.Text(r.Key), partition.Text(r.Header(device.HeaderModule))
 	v.GenerationID = partition.Text(r.Header(device.HeaderGeneration))
 	payload.SetReadings(v, r.Header(device.HeaderReadings))
-	if bytes.Contains(r.Header(device.HeaderBag), []byte("topic=")) { // Property allocates
-		e.mqttTopic, _ = e.bag().Property("topic")
-	}
+	e.mqttTopic = e.bag().Topic()
 	if e.properties {
 		v.MessageID, v.CorrelationID = e.bag().IDs()
 	}

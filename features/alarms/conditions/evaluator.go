@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/internal/mqtttopic"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/payload"
+	"github.com/gemello/gemello/sql/twoseries"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/remark"
 	"github.com/gemello/gemello/windows/rowid"
@@ -31,7 +32,12 @@ import (
 type Evaluator struct {
 	tracker *tracker.Tracker
 	topic   string
-	origins mqtttopic.Origins
+	origins mqtttopic.Origins // of hidden device IDs
+
+	// See series.go.
+	series      twoseries.Check
+	batchQuota  twoseries.Quota
+	quotaMinute windows.Tick
 
 	// What Sync has made of the rules.
 	byName     map[string]*rule
@@ -48,19 +54,22 @@ type Evaluator struct {
 	hiddenID   *derived // the payload's own deviceId; nil for a topic
 
 	// The current record.
-	record     *partition.Record
-	sender     Sender
-	cause      tracker.Cause
-	mqttTopic  string
-	envelope   sql.Envelope
-	turn       uint64 // counts events, so that a derived value knows whether it is current
-	decoder    payload.Decoder
-	reading    device.Reading // of the current event; the zero value if the sender has no type
-	text       []byte         // of the current event
-	doubtful   bool           // the event may have an unfit field
-	nulls      nulls
-	latestTurn uint64 // the turn of the last call of ApplyLatest
-	priming    bool   // the record only updates the last values
+	record        *partition.Record
+	sender        Sender
+	cause         tracker.Cause
+	mqttTopic     string
+	messages      int64 // counts the records
+	inspectsBatch bool  // the record has several events, which are checked for two series
+	decisive      bool  // the last judgement could change the alarm
+	envelope      sql.Envelope
+	turn          uint64 // counts events, so that a derived value knows whether it is current
+	decoder       payload.Decoder
+	reading       device.Reading // of the current event; the zero value if the sender has no type
+	text          []byte         // of the current event
+	doubtful      bool           // the event may have an unfit field
+	nulls         nulls
+	latestTurn    uint64 // the turn of the last call of ApplyLatest
+	priming       bool   // the record only updates the last values
 
 	filled      []*lastField // whose columns have last values for the current rule
 	recalled    recalled
@@ -82,7 +91,7 @@ type Sender struct {
 // NewEvaluator returns an evaluator for a topic, or for the messages of devices if the topic is "". It
 // has no rules until [Evaluator.Sync] is called.
 func NewEvaluator(t *tracker.Tracker, topic string) *Evaluator {
-	e := &Evaluator{tracker: t, topic: topic, origins: mqtttopic.Origins{}}
+	e := &Evaluator{tracker: t, topic: topic, origins: mqtttopic.Origins{}, series: newSeriesCheck()}
 	e.observation.Values = func() []byte { return e.values.write(e.observed.members) }
 	e.observation.Remarks = func(event remark.Event) { e.note(e.observed, event) }
 	e.present = e.presentValues
@@ -151,6 +160,7 @@ func (e *Evaluator) read(value []byte) {
 	if fault != nil {
 		e.unreadable(fault.Detail, value)
 	}
+	e.inspectsBatch = batch.Several && e.admitsBatch()
 	lines := slices.Collect(readings.All()) // one for each event, if the sender has a type
 	for i := range batch.Events {
 		if i < len(lines) {
@@ -235,7 +245,6 @@ func (e *Evaluator) observe(r *rule) {
 		e.skip(r, "key", remark.Event{Kind: remark.NoKey, Text: r.key.problem})
 		return
 	}
-	e.watchTopics(r)
 	at := e.envelope.Enqueued
 	if r.time != nil {
 		if e.deriveTime(r.time); r.time.problem != "" {
@@ -255,12 +264,16 @@ func (e *Evaluator) observe(r *rule) {
 	} else {
 		e.judge(r, at)
 	}
+	if e.cause == tracker.Message {
+		e.watchSeries(r, e.decisive)
+	}
 }
 
 // judge evaluates the conditions of a rule whose key is known, and tells the tracker what they say.
 func (e *Evaluator) judge(r *rule, at windows.Tick) {
 	when, clears := e.test(r, &r.when, at), tracker.Null
 	verdict := e.verdictOn(r, when)
+	e.decisive = isDecisive(&r.tracked.Rule, when, clears)
 	if e.cause == tracker.Message {
 		e.cover(r, verdict)
 	}
@@ -273,12 +286,14 @@ func (e *Evaluator) judge(r *rule, at windows.Tick) {
 		} else if when == tracker.False {
 			clears = tracker.True
 		}
+		e.decisive = e.decisive || clears == tracker.True
 	}
 	o := &e.observation
 	o.Cause, o.Key, o.DeviceID, o.Arrival, o.When, o.Clear = e.cause, r.key.text, e.deviceOfEvent(), e.envelope.Enqueued, when, clears
 	e.observed, o.Given, o.Present = r, 0, nil
 	if e.cause == tracker.Message && verdict == coverage.Usable {
 		o.Given = o.Arrival - e.recalled.age
+		o.Taken, o.Secondhand = e.timeOfMeasurement(r, at), e.recalled.measurements
 	}
 	if e.bringsValues(r, when, verdict) {
 		o.Present, o.Measured = e.present, 0

@@ -96,7 +96,7 @@ func (e *Evaluator) ApplyLatest(row *latest.Row, s Sender, horizon, now windows.
 			continue
 		}
 		if cells == nil {
-			if cells = e.tracker.Cells(r.tracked, row.Ref.Device, heard); cells == nil {
+			if cells = e.tracker.Cells(r.tracked, row.Ref.Device, heard, heard); cells == nil {
 				return
 			}
 		}

@@ -96,16 +96,11 @@ func (e *Evaluator) Sync() {
 
 // planScanner gives the expressions their environments.
 func (e *Evaluator) planScanner(p *planner) {
-	queries := make([]*sql.Query, len(p.bound))
-	for i, b := range p.bound {
-		queries[i] = b.x.Query
+	for _, b := range p.bound {
 		e.properties = e.properties || b.x.Query.Needs()&sql.NeedsProperties != 0
 	}
-	e.scanner = sql.NewScanner(queries...)
+	e.scanner = p.newScanner()
 	e.twinPaths = e.scanner.TwinPaths()
-	for i, b := range p.bound {
-		b.env = e.scanner.Env(i)
-	}
 	for _, r := range e.watching {
 		r.inputs = inputsOf(&r.when)
 		e.bindRemarks(r, &r.when)

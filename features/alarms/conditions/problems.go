@@ -6,6 +6,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/twoseries"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/remark"
 )
@@ -33,12 +34,13 @@ type problems struct {
 	mismatch     bool // the current condition has met a value of the wrong type
 }
 
-// lastingRemarks counts the values that arrived on another topic, and the messages whose event time was out of
+// lastingRemarks counts the values of a second series, and the messages whose event time was out of
 // order. A rule's other remarks last for minutes, but battery sensors can be hours apart, and a gateway
 // uploads its backlog only once.
 type lastingRemarks struct {
-	fresh remark.Tally // not yet in week
-	week  remark.Week
+	fresh   remark.Tally // not yet in week
+	week    remark.Week
+	suspect twoseries.Suspect
 }
 
 // maxReason limits the text about a fault, which may quote a payload or an expression.
@@ -130,6 +132,7 @@ func (e *Evaluator) LastingRemarks(name string, now windows.Tick) []string {
 type condition struct {
 	bound
 	operands []sql.Operand
+	series   *twoseries.Reader // nil if no field can have two series
 }
 
 func newCondition(x *expression) condition {
@@ -139,5 +142,5 @@ func newCondition(x *expression) condition {
 	// The SQL compiler reads true and false as fields with a fallback, but they are not values of an alarm.
 	return condition{bound{x: x}, slices.DeleteFunc(x.Operands(), func(o sql.Operand) bool {
 		return strings.EqualFold(o.Text, "true") || strings.EqualFold(o.Text, "false")
-	})}
+	}), twoseries.NewRuleReader(x.Query)}
 }

@@ -1,6 +1,7 @@
 package conditions
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/gemello/gemello/features/alarms/coverage"
@@ -47,6 +48,17 @@ func (e *Evaluator) verdictOn(r *rule, when tracker.Truth) coverage.Verdict {
 	return coverage.Usable
 }
 
+// timeOfMeasurement returns [tracker.Observation.Taken] for the current event, whose time for a rule is at.
+func (e *Evaluator) timeOfMeasurement(r *rule, at windows.Tick) windows.Tick {
+	switch {
+	case !r.noData || windows.Rules(r.tracked.SQLRules) < windows.Rules7:
+		return 0
+	case r.time != nil:
+		return at
+	}
+	return windows.TickOfMillis(e.reading.Time)
+}
+
 // spoils reports whether the current event has an unfit value for one of a rule's inputs.
 func (e *Evaluator) spoils(r *rule) bool {
 	for i := range r.inputs {
@@ -64,7 +76,8 @@ func (e *Evaluator) cover(r *rule, v coverage.Verdict) {
 	}
 	key := r.key
 	if key.cellsTurn != e.turn {
-		key.cells, key.cellsTurn = e.tracker.Cells(r.tracked, key.text, e.envelope.Enqueued), e.turn
+		measured := cmp.Or(windows.TickOfMillis(e.reading.Time), e.envelope.Enqueued)
+		key.cells, key.cellsTurn = e.tracker.Cells(r.tracked, key.text, e.envelope.Enqueued, measured), e.turn
 	}
 	switch {
 	case key.cells == nil:

@@ -72,7 +72,7 @@ func Warnings(rule alarm.Rule, sample *fields.Sample) []string {
 	if c.key != nil && c.key.Query.ReadsTwin() && !readsOnlyTwin(c.key) && rule.ClearAfter == "" {
 		add(c.key, "the key combines the twin with other values, so an alarm stays active under its old key when the twin changes; end such an alarm with gemello alarm clear")
 	}
-	return append(list, topicWarnings(rule, sample)...)
+	return list
 }
 
 // StartWarnings says which fields a rule cannot take from the latest values when it starts. off says that the hub

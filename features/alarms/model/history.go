@@ -160,6 +160,8 @@ type Outage struct {
 	Judged    map[string]Millis
 	// Sent is like Judged, but leaves out the changes of twins, which only some rules look at.
 	Sent map[string]Millis
+	// Messages has the number of each key's messages that were committed.
+	Messages map[string]int
 }
 
 // History is everything that has happened to a hub.

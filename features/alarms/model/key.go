@@ -33,8 +33,14 @@ type key struct {
 	heard Millis // when the silence, or the lack of values, began; 0 if the key is not watched
 
 	noData, reported bool   // the newest alarm is about missing data; and no value has arrived since
+	newestGiven      given  // of the readings with usable values
 	present          string // the values of the newest message since the raise
 	timed            bool   // the alarm has been under event time, for which the model has no present values
+}
+
+type given struct {
+	time, arrival Millis
+	number        int // among the key's messages
 }
 
 type timer struct {
@@ -230,10 +236,37 @@ func (k *key) checkSilence() {
 
 // give notes that a message has given the rule usable values, of which the oldest has some age.
 func (k *key) give(m reading, age Millis) {
+	if k.rule.EventTime {
+		age += k.ageOf(m)
+	}
 	k.heard = max(k.heard, k.now()-age)
 	if k.reported && age < k.rule.NoData {
 		k.endNoData(m.values, "")
 	}
+}
+
+// ageOf returns how old a reading with a time of measurement is, without the steady lag of a slow clock.
+func (k *key) ageOf(m reading) Millis {
+	number := k.rule.hub.messages[k.name]
+	age, previous := max(k.now()-m.time, 0), k.newestGiven
+	for _, o := range k.rule.hub.Outages { // a restart forgets the readings that were committed before it
+		if committed := o.Messages[k.name]; previous.number <= committed && committed < number {
+			previous = given{}
+		}
+	}
+
+	switch {
+	case m.time < previous.time:
+		return age
+	case m.time == previous.time:
+		return max(age, k.now()-previous.arrival)
+	}
+
+	k.newestGiven = given{m.time, k.now(), number}
+	if previous.time == 0 || 2*(k.now()-previous.arrival) < m.time-previous.time {
+		return age
+	}
+	return age - max(min(age, previous.arrival-previous.time, maxAhead), 0)
 }
 
 func (k *key) endNoData(values string, reason alarm.Reason) {
@@ -276,6 +309,7 @@ func (k *key) end(reason alarm.Reason) {
 		k.clear(k.now(), k.cause.values, reason)
 	}
 	k.timer, k.clock, k.heard, k.dismissed, k.reported = nil, nil, 0, false, false
+	k.newestGiven = given{}
 }
 
 func (k *key) muted() bool { return k.now() < max(k.mutedUntil, k.rule.mutedUntil) }

@@ -11,13 +11,14 @@ const stragglerTime = 5 * Minute
 // hub is the model's state.
 type hub struct {
 	*History
-	now     Millis
-	rules   []*rule
-	devices map[string]bool   // those that exist
-	deleted map[string]Millis // when
-	limits  map[string]int    // of the twins
-	last    map[subject]*lastValues
-	events  map[string][]string
+	now      Millis
+	rules    []*rule
+	devices  map[string]bool   // those that exist
+	deleted  map[string]Millis // when
+	limits   map[string]int    // of the twins
+	last     map[subject]*lastValues
+	events   map[string][]string
+	messages map[string]int // of each key so far
 }
 
 // rule is a rule with all keys that it has ever met.
@@ -33,6 +34,7 @@ type rule struct {
 func Run(history *History) Outcome {
 	h := &hub{History: history, devices: map[string]bool{}, deleted: map[string]Millis{}, events: map[string][]string{}}
 	h.limits, h.last = map[string]int{}, map[subject]*lastValues{}
+	h.messages = map[string]int{}
 	steps := h.Steps
 	for h.now = steps[0].At; h.now <= h.End; h.now += h.Unit {
 		h.passTime()
@@ -68,6 +70,11 @@ func (h *hub) passTime() {
 }
 
 func (h *hub) take(s *Step) {
+	if s.Kind == Send {
+		h.messages[s.Device]++
+		h.messages[s.Message.Site]++
+	}
+
 	var r *rule
 	if i := slices.IndexFunc(h.rules, func(r *rule) bool { return r.Name == s.Rule.Name }); i >= 0 {
 		r = h.rules[i]
@@ -188,7 +195,7 @@ func (r *rule) edit(to Rule) {
 		}
 		if to.NoData == 0 && r.NoData > 0 {
 			k.endNoData(k.cause.values, alarm.RuleChanged)
-			k.heard = 0
+			k.heard, k.newestGiven = 0, given{}
 		}
 	}
 	r.Rule, r.applied = to, r.hub.now

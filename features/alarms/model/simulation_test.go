@@ -47,6 +47,7 @@ type progress struct {
 	watermark, clock Millis
 	judged           map[string]Millis // the arrival of each key's last applied record
 	sent             map[string]Millis // likewise, of its last message
+	messages         map[string]int    // how many of each key were applied
 	devices          map[string]Millis // when each existing device was created
 	limits           map[string]int    // of the twins
 }
@@ -54,6 +55,7 @@ type progress struct {
 func (p progress) clone() progress {
 	p.offsets, p.judged, p.devices = slices.Clone(p.offsets), maps.Clone(p.judged), maps.Clone(p.devices)
 	p.limits, p.sent = maps.Clone(p.limits), maps.Clone(p.sent)
+	p.messages = maps.Clone(p.messages)
 	return p
 }
 
@@ -94,6 +96,7 @@ func (s *simulation) play(h *History, partitions int, kills bool) Outcome {
 	s.partitionOf, s.rules, s.records = map[string]int{}, map[string]alarm.Stored{}, map[string][]byte{}
 	s.committed = progress{offsets: make([]int64, partitions), clock: s.now, judged: map[string]Millis{}, devices: map[string]Millis{}}
 	s.committed.limits, s.committed.sent, s.repetitions = map[string]int{}, map[string]Millis{}, map[string][]string{}
+	s.committed.messages = map[string]int{}
 	s.start()
 	eagerness := 1 + s.IntN(8)
 	for _, step := range h.Steps {
@@ -291,6 +294,8 @@ func (s *simulation) applyRecord(p int, offset int64) {
 		}
 		s.evaluator.Apply(int32(p), record, s.sender(r.Device))
 		s.sent[r.Device], s.sent[r.Message.Site] = r.At, r.At
+		s.messages[r.Device]++
+		s.messages[r.Message.Site]++
 	}
 	s.judged[r.Device], s.judged[r.Message.Site] = r.At, r.At
 	s.offsets[p]++
@@ -341,7 +346,7 @@ func (s *simulation) start() {
 	for _, key := range slices.Sorted(maps.Keys(s.records)) {
 		s.must(s.tracker.Load([]byte(key), s.records[key]))
 	}
-	s.history.Outages = append(s.history.Outages, Outage{From: s.clock, To: s.now, Watermark: s.watermark, Judged: s.committed.judged, Sent: s.committed.sent})
+	s.history.Outages = append(s.history.Outages, Outage{From: s.clock, To: s.now, Watermark: s.watermark, Judged: s.committed.judged, Sent: s.committed.sent, Messages: s.committed.messages})
 	if s.fault == hidesOutages {
 		s.clock = s.now
 	}

@@ -110,14 +110,15 @@ func (t *Tracker) coverageShare(table *coverageTable) int64 {
 func (r *Rule) Column() int { return r.covering.column }
 
 // Cells notes that a key has sent a message, and returns the key's cells for all rules with the same key as r,
-// which must be covered. The result is nil if the key is not counted, and is valid until the next key.
-func (t *Tracker) Cells(r *Rule, key string, arrival windows.Tick) []coverage.Cell {
+// which must be covered. measured is the time of the message's values. The result is nil if the key is not
+// counted, and is valid until the next key.
+func (t *Tracker) Cells(r *Rule, key string, arrival, measured windows.Tick) []coverage.Cell {
 	if r.perDevice && t.deleted.ignores(key, arrival) {
 		return nil
 	}
 	row, cells := r.covering.table.Ensure(key)
 	if row != nil {
-		row.Heard = max(row.Heard, arrival)
+		row.Heard = max(row.Heard, min(measured, arrival))
 	}
 	return cells
 }

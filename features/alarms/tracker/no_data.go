@@ -31,10 +31,12 @@ func (t *Tracker) observeData(r *Rule, o *Observation) {
 	if !given {
 		return
 	}
+
+	at := s.givenAt(o)
 	if s != nil {
-		t.hear(r.senders, s, o.Given)
+		t.hear(r.senders, s, at)
 	}
-	if e != nil && e.reported && o.Given+r.silent > o.Arrival {
+	if e != nil && e.reported && at+r.silent > o.Arrival {
 		t.endNoData(e, o.Arrival, o.Values(), "")
 	}
 }

@@ -53,6 +53,10 @@ type Observation struct {
 	// Given is 0 unless the message has given the raising condition usable values. It is then the arrival of
 	// the oldest measurement among those values. It counts only if the rule has NoData.
 	Given windows.Tick
+	// Taken is the message's time of measurement, by which Given is moved back. It is 0 if the message has none,
+	// or if the rule goes by the arrival alone. Secondhand says that all measurements are last values.
+	Taken      windows.Tick
+	Secondhand bool
 	// Remarks is told if the message is ignored or misleading because of its event time. It may be nil.
 	Remarks remark.Reporter
 }

@@ -42,6 +42,10 @@ type sender struct {
 	bound  windows.Tick // as stored
 	heard  bool         // from is the arrival time of a message
 	status status
+
+	// The newest time of measurement among the usable values, or 0, and how much later that reading arrived.
+	lagMillis int32
+	taken     windows.Tick
 }
 
 func sendersID(r *Rule) string {

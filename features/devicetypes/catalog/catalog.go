@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/devicetypes/definition"
+	"github.com/gemello/gemello/features/devicetypes/driver"
 	"github.com/gemello/gemello/features/devicetypes/typefile"
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/windows"
@@ -124,6 +125,9 @@ func (c *Catalog) Put(ctx context.Context, t *definition.Type, by device.Audit) 
 	if t.Rules > c.sqlRules() {
 		return nil, nil, fmt.Errorf("%w: not all nodes know version %d of the SQL rules; finish the upgrade, or remove sql_rules", rest.ErrConflict, t.Rules)
 	}
+	if t.Rules == 0 && c.sqlRules() < windows.Rules7 && readsTopic(t) {
+		return nil, nil, fmt.Errorf("%w: a driver can read the topic only when all nodes know version 7 of the SQL rules; finish the upgrade", rest.ErrConflict)
+	}
 	stored := Stored{Version: formatVersion, ETag: rand.Text()[:16], Updated: c.now().UTC().Truncate(time.Millisecond), SQLRules: cmp.Or(t.Rules, c.sqlRules()), Type: *t}
 	if len(rest.Marshal(stored)) > definition.MaxBytes {
 		return nil, nil, fmt.Errorf("%w: the type has more than %d KiB with its decoders; split it into several types", device.ErrArgument, definition.MaxBytes>>10)
@@ -137,6 +141,11 @@ func (c *Catalog) Put(ctx context.Context, t *definition.Type, by device.Audit) 
 	})
 	c.Refresh()
 	return effect, old, err
+}
+
+func readsTopic(t *definition.Type) bool {
+	compiled, err := driver.Compile(t, windows.Rules7)
+	return err == nil && compiled.ReadsTopic()
 }
 
 // Delete removes a type.

@@ -23,7 +23,12 @@ type Pairs struct {
 	Name string `json:"name" yaml:"name"`
 	// Value lists alternatives. The first member that has a value counts.
 	Value Names `json:"value" yaml:"value"`
+	// Skip is how many levels of the topic come before the name.
+	Skip int `json:"skip,omitempty" yaml:"skip,omitempty"`
 }
+
+// TopicName is the name under which a driver reads the MQTT topic, unless the message has such a member.
+const TopicName = "topic"
 
 // Names is a list that can also be written as a single name.
 type Names []string
@@ -75,6 +80,10 @@ func (d *Driver) normalizeUnwrapping(i int) error {
 	unusable := slices.ContainsFunc(names, func(name string) bool { return name == "" || len(name) > MaxText })
 	if unusable || len(d.Pairs.Value) == 0 || len(d.Pairs.Value) > maxAlternatives || slices.Contains(d.Pairs.Value, d.Pairs.Name) {
 		return Invalid(InDriver(i, "pairs"), "expected one member for the name and 1 to %d other members for the value, such as {name: n, value: v} or {name: key, value: [number, text]}", maxAlternatives)
+	}
+
+	if d.Pairs.Skip < 0 || (d.Pairs.Skip > 0 && d.Pairs.Name != TopicName) {
+		return Invalid(InDriver(i, "pairs"), "'skip' is the number of a topic's levels before the name, as in {name: topic, skip: 2, value: value}")
 	}
 	return nil
 }

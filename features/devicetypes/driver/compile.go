@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/device/group/protect"
 	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/features/devicetypes/definition"
+	"github.com/gemello/gemello/features/devicetypes/unwrap"
 	"github.com/gemello/gemello/internal/duration"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/jsontext"
@@ -64,6 +65,9 @@ type compiled struct {
 	takesFrames bool
 	mayUnwrap   bool            // the decoder may be written for messages that only resemble uplinks
 	reads       map[string]bool // the members that the sources read, in lower case
+	// From windows.Rules7 on, expressions and pairs can read the topic, and each keeps present values.
+	readsTopic, namesByTopic bool
+	present                  *unwrap.Present
 	// sources has one element for each field, and a last one for the time.
 	sources []source
 	// members says what to do with the members of an event, by their names in lower case.
@@ -73,8 +77,9 @@ type compiled struct {
 
 // source says where a value comes from. The zero source has no value.
 type source struct {
-	member     string // the name of a member, which needs no scan
-	expression int    // 1 + the index in compiled.list, or 0
+	member     string   // the name of a member, which needs no scan
+	expression int      // 1 + the index in compiled.list, or 0
+	reads      []string // the members, in lower case
 	inputs
 }
 
@@ -167,6 +172,9 @@ func (t *Type) addDriver(i int, d *definition.Driver) error {
 			return err
 		}
 	}
+	if err := t.addUnwrapping(i, c); err != nil {
+		return err
+	}
 	t.addTwinPaths(&c.expressions)
 	t.drivers = append(t.drivers, c)
 	return nil
@@ -176,6 +184,7 @@ func (c *compiled) takeMember(source int, name string) {
 	c.sources[source].member = name
 	key := strings.ToLower(name)
 	c.reads[key] = true
+	c.sources[source].reads = append(c.sources[source].reads, key)
 	if c.members[key] == nil {
 		c.members[key] = &member{}
 	}
@@ -197,8 +206,12 @@ func (t *Type) takeExpression(c *compiled, source int, text string, path []strin
 	for _, operand := range x.Operands() {
 		first, _, _ := strings.Cut(strings.ToLower(operand.Text), ".")
 		c.reads[first] = true
+		c.sources[source].reads = append(c.sources[source].reads, first, strings.ToLower(operand.Text))
 	}
-	if name := x.Member(); name != "" {
+
+	readsTopic := t.rules.OrNewest() >= windows.Rules7 && slices.Contains(c.sources[source].reads, definition.TopicName)
+	c.readsTopic = c.readsTopic || readsTopic
+	if name := x.Member(); name != "" && !readsTopic {
 		c.takeMember(source, name)
 	} else {
 		c.list = append(c.list, x)
@@ -234,6 +247,11 @@ func (t *Type) DriverCount() int { return len(t.drivers) }
 // ReadsMember reports whether a driver takes a field or the time from a member of the payload.
 func (t *Type) ReadsMember(name string) bool {
 	return slices.ContainsFunc(t.drivers, func(c *compiled) bool { return c.reads[strings.ToLower(name)] })
+}
+
+// ReadsTopic reports whether a driver's expressions or pairs read the topic, which needs windows.Rules7.
+func (t *Type) ReadsTopic() bool {
+	return slices.ContainsFunc(t.drivers, func(c *compiled) bool { return c.readsTopic || c.namesByTopic })
 }
 
 // Tags returns the tags that decide how messages are read.

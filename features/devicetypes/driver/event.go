@@ -43,6 +43,9 @@ func (r *Reader) event(dst device.Readings, c *compiled, s *sql.Scanner, text []
 		}
 	})
 	if err == nil && s != nil {
+		if c.readsTopic {
+			text = r.withTopic(text)
+		}
 		err = s.Scan(text, &r.envelope)
 	}
 	if err != nil {
@@ -58,8 +61,9 @@ func (r *Reader) event(dst device.Readings, c *compiled, s *sql.Scanner, text []
 			r.unfit = append(append(r.unfit, bytes.TrimSuffix(r.t.keys[i], []byte(":"))...), ',')
 		}
 	}
-	r.line.hasValues = len(r.object) > members
-	r.line.time, r.line.badTime = r.time(c, s, r.line.hasValues)
+	r.fields = r.object[members:]
+	r.line.hasValues = len(r.fields) > 0
+	r.line.time, r.line.badTime = r.time(c, s, r.line.hasValues && !r.line.isPresent)
 	reading := device.Reading{Time: r.line.time, JSON: append(bytes.TrimSuffix(r.object, []byte(",")), '}')}
 	if r.message.Marks && len(r.unfit) > 1 {
 		reading.Unfit = append(r.unfit[:len(r.unfit)-1], ']')
@@ -67,7 +71,7 @@ func (r *Reader) event(dst device.Readings, c *compiled, s *sql.Scanner, text []
 	if r.message.Marks && r.line.hasValues {
 		reading.FirstField = others + 1
 	}
-	if r.message.NamesType {
+	if r.message.Corrections {
 		reading.Type = r.typeName
 	}
 	return dst.AppendReading(reading), nil

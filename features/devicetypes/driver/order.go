@@ -12,6 +12,8 @@ type line struct {
 	from, to           int   // in the readings
 	time               int64 // as in device.Reading
 	badTime, hasValues bool
+	isPresent          bool   // the outer members of an array, which say nothing about the order of its elements
+	fields             []byte // a copy of Reader.fields, if the batch has present values
 }
 
 // sorted puts the current message's lines, which are the end of dst, in the order of their times.
@@ -26,9 +28,12 @@ func (r *Reader) sorted(dst device.Readings) device.Readings {
 		return dst
 	}
 	start := lines[0].from
+	for i := range lines { // a present value is right to count as measured at its arrival
+		lines[i].badTime = lines[i].badTime && !lines[i].isPresent
+	}
 	good := slices.DeleteFunc(slices.Clone(lines), func(l line) bool { return l.badTime })
-	timed := slices.DeleteFunc(slices.Clone(good), func(l line) bool { return l.time == 0 })
-	if timed[0].time <= timed[len(timed)-1].time { // lines without times are sorted already
+	timed := slices.DeleteFunc(slices.Clone(good), func(l line) bool { return l.time == 0 || l.isPresent })
+	if len(timed) == 0 || timed[0].time <= timed[len(timed)-1].time {
 		slices.Reverse(lines)
 	}
 	var bad []line

@@ -3,7 +3,6 @@ package driver
 import (
 	"bytes"
 	"fmt"
-	"slices"
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/devicetypes/unwrap"
@@ -15,7 +14,7 @@ import (
 )
 
 // maxRecord is how many bytes a message, its properties and its readings may have together. The rest of
-// the log's limit of a million bytes is for the record's key and other headers.
+// the log's limit of a million bytes is for the record's key, its other headers and an error.
 const maxRecord = 990_000
 
 // Message is a message of a device.
@@ -31,8 +30,9 @@ type Message struct {
 	Imported bool
 	// Marks adds [device.Reading.Unfit] and [device.Reading.FirstField], which earlier releases cannot read.
 	Marks bool
-	// NamesType adds [device.Reading.Type], which needs the gate of corrections.
-	NamesType bool
+	// Corrections adds [device.Reading.Type], and allows [device.Shared] and more than [sql.MaxEvents] readings.
+	// All of them need the gate of corrections.
+	Corrections bool
 }
 
 // Unread is the index of the driver for a message that no driver's condition selects.
@@ -60,11 +60,13 @@ type Reader struct {
 	lines    []line
 
 	// The current event.
-	line   line
-	found  []found // by source
-	object []byte  // the reading so far
-	unfit  []byte  // the names so far, each followed by a comma, after an opening bracket
-	name   []byte  // of a member, in lower case
+	line    line
+	found   []found // by source
+	object  []byte  // the reading so far
+	fields  []byte  // the end of object, which has the fields
+	scanned []byte  // see withTopic
+	unfit   []byte  // the names so far, each followed by a comma, after an opening bracket
+	name    []byte  // of a member, in lower case
 }
 
 // NewReader returns a reader for a type.
@@ -93,7 +95,6 @@ func (r *Reader) Read(dst device.Readings, m *Message, functions sql.Functions) 
 	e.DeviceID, e.ModuleID, e.Enqueued, e.Processed, e.Event, e.Share = m.Sender.Device, m.Sender.Module, m.Arrival, m.Arrival, 0, 0
 	e.MessageID, e.CorrelationID = m.Bag.IDs()
 	r.clock = 0
-	start := len(dst)
 	r.decoder.Reset(m.Body)
 	if r.t.takesFrames {
 		batch, _ := r.decoder.Decode(&payload.Format{})
@@ -104,9 +105,6 @@ func (r *Reader) Read(dst device.Readings, m *Message, functions sql.Functions) 
 		r.uplink = nil
 	}
 	dst = r.read(dst, driver)
-	if len(dst)-start > r.room() { // not even an error fits
-		dst = dst[:start]
-	}
 	r.decoder.Reset(nil)
 	r.message, r.decoder.Functions, r.uplink = nil, nil, nil
 	return dst, driver, r.problems
@@ -178,84 +176,57 @@ func (r *Reader) read(dst device.Readings, driver int) device.Readings {
 			return append(dst, device.NoReadings...)
 		}
 	}
-	kind, reason := NoDriver, "no driver's condition holds"
-	if driver != Unread {
-		c := r.t.drivers[driver]
-		r.envelope.Twin = r.message.Twin[c.from:c.to]
-		if c.format.IsJSON() && c.Each == "" && c.Pairs == nil { // one plain object, the usual payload, needs no decoder
-			if out, err := r.event(dst, c, r.scanners[driver], device.JSONText(body), true); err == nil && len(out)-len(dst) <= r.room() {
-				return out
-			} else if err == nil {
-				r.problems = r.problems[:0] // they are found again
-			}
-		}
-		batch, fault := r.decode(c)
-		if fault == nil {
-			return r.batch(dst, c, r.scanners[driver], batch)
-		}
-		kind, reason = Unreadable, fmt.Sprintf("driver %d cannot read the message: %s", driver+1, fault.Detail)
+	if driver == Unread {
+		return r.readWithoutDriver(dst, body)
 	}
-	r.note(kind, "", func() string { return reason + "; the message is " + preview(body) })
-	if (r.uplink == nil || driver == Unread) && r.isJSON() {
-		batch, _ := r.decoder.Decode(&payload.Format{})
-		return r.batch(dst, r.t.plain, nil, unwrap.Batch{Batch: batch})
+
+	c := r.t.drivers[driver]
+	r.envelope.Twin = r.message.Twin[c.from:c.to]
+	if c.format.IsJSON() && c.Each == "" && c.Pairs == nil { // one plain object, the usual payload, needs no decoder
+		r.line.isPresent = false
+		if out, err := r.event(dst, c, r.scanners[driver], device.JSONText(body), true); err == nil && len(out)-len(dst) <= r.room() {
+			return out
+		} else if err == nil {
+			r.problems = r.problems[:0] // they are found again
+		}
 	}
+
+	batch, fault := r.decode(c)
+	if fault == nil {
+		return r.batch(dst, c, r.scanners[driver], &batch)
+	}
+
+	reason := fmt.Sprintf("driver %d cannot read the message: %s", driver+1, fault.Detail)
+	r.note(Unreadable, "", func() string { return reason + "; the message is " + preview(body) })
 	return r.appendError(dst, reason)
 }
 
-// isJSON reports whether the current message has at least one event, and only JSON objects.
-func (r *Reader) isJSON() bool {
+// readWithoutDriver keeps the members of a JSON message that are not fields. Conditions often leave out status
+// messages on purpose, so the message is a failure only if it loses a value, or if a condition has failed.
+func (r *Reader) readWithoutDriver(dst device.Readings, body []byte) device.Readings {
+	const reason = "no driver's condition holds"
+	isFailure := len(r.problems) > 0
+	r.note(NoDriver, "", func() string { return reason + "; the message is " + preview(body) })
+
 	batch, fault := r.decoder.Decode(&payload.Format{})
+	if fault != nil || len(batch.Events) == 0 {
+		return r.appendError(dst, reason)
+	}
+
 	for i := range batch.Events {
-		if r.members.Read(batch.Events[i].JSON, func(_, _, _ []byte) {}) != nil {
-			return false
+		err := r.members.Read(batch.Events[i].JSON, func(name, _, _ []byte) {
+			isFailure = isFailure || r.t.plain.members[string(r.lower(name))] != nil
+		})
+		if err != nil {
+			return r.appendError(dst, reason)
 		}
 	}
-	return fault == nil && len(batch.Events) > 0
-}
 
-// batch appends the readings of some events. If they are too large, it leaves out the members that are
-// not fields.
-func (r *Reader) batch(dst device.Readings, c *compiled, s *sql.Scanner, b unwrap.Batch) device.Readings {
-	if len(b.Events) == 0 {
-		return append(dst, device.NoReadings...)
+	dst = r.batch(dst, r.t.plain, nil, &unwrap.Batch{Batch: batch})
+	if isFailure {
+		return r.appendError(dst, reason+", so the message's fields have no values; add a driver for such messages")
 	}
-	start, problems := len(dst), len(r.problems)
-	for _, whole := range []bool{true, false} {
-		dst, r.problems, r.lines = dst[:start], r.problems[:problems], r.lines[:0]
-		for i := 0; i < len(b.Events) && len(dst)-start <= r.room(); i++ {
-			b.Enter(i, &r.envelope)
-			r.line = line{from: len(dst)}
-			dst = r.eventOrError(dst, c, s, &b.Events[i], whole)
-			r.line.to = len(dst)
-			r.lines = append(r.lines, r.line)
-		}
-		if dst = r.sorted(dst); len(dst)-start > r.room() {
-			continue
-		}
-		if b.Missing != "" && len(r.problems) == 0 && !slices.ContainsFunc(r.lines, func(l line) bool { return l.hasValues }) {
-			r.note(Unreadable, "", func() string { return "found no field and no " + b.Missing + " in " + preview(b.Events[0].JSON) })
-		}
-		if !whole {
-			r.note(TooLarge, "", func() string { return "the readings have only the type's fields; send fewer events in one message" })
-		}
-		return dst
-	}
-	const reason = "the readings do not fit beside the message; send fewer events in one message"
-	r.problems = r.problems[:problems]
-	r.note(TooLarge, "", func() string { return reason })
-	return r.appendError(dst[:start], reason)
-}
-
-func (r *Reader) eventOrError(dst device.Readings, c *compiled, s *sql.Scanner, event *payload.Event, whole bool) device.Readings {
-	var err error = event.Err
-	if event.Err == nil {
-		if dst, err = r.event(dst, c, s, event.JSON, whole); err == nil {
-			return dst
-		}
-	}
-	r.note(Unreadable, "", func() string { return err.Error() + "; the event is " + preview(event.Raw) })
-	return r.appendError(dst, err.Error())
+	return dst
 }
 
 func (r *Reader) appendError(dst device.Readings, reason string) device.Readings {

@@ -21,11 +21,11 @@ const firstMillis = 1e11
 func (r *Reader) Clock() (windows.Tick, bool) { return r.clock, r.clock != 0 }
 
 // time returns the time of the current event in Unix milliseconds, or 0 for the arrival. It also reports
-// whether that time replaces a bad time.
-func (r *Reader) time(c *compiled, s *sql.Scanner, hasValues bool) (_ int64, bad bool) {
+// whether that time replaces a bad time. A status message and a present value need no time.
+func (r *Reader) time(c *compiled, s *sql.Scanner, needsTime bool) (_ int64, bad bool) {
 	v, _ := r.value(c, s, len(r.t.Fields), timeField)
 	if v.IsNull() {
-		if c.hasTime && hasValues && !r.message.Imported { // a status message needs no time, and an import has its own
+		if c.hasTime && needsTime && !r.message.Imported { // an import has its own time
 			r.note(BadTime, timeField, func() string { return "the time is missing" })
 		}
 		sent, ok := r.sent()

@@ -7,6 +7,7 @@ import (
 	"github.com/gemello/gemello/features/devicetypes/unwrap"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/payload"
+	"github.com/gemello/gemello/windows"
 )
 
 // chooseInput decides once whether the driver with an index gets the frames of uplinks.
@@ -21,6 +22,25 @@ func (t *Type) chooseInput(i int, c *compiled) {
 		}
 	}
 	t.takesFrames = t.takesFrames || c.takesFrames
+}
+
+// addUnwrapping prepares what each and pairs do from windows.Rules7 on, for the driver with an index.
+func (t *Type) addUnwrapping(i int, c *compiled) error {
+	if t.rules.OrNewest() < windows.Rules7 {
+		if c.Pairs != nil && c.Pairs.Skip > 0 {
+			return definition.Invalid(definition.InDriver(i, "pairs"), "'skip' needs version 7 of the SQL rules; remove sql_rules")
+		}
+		return nil
+	}
+
+	c.namesByTopic = c.Pairs != nil && c.Pairs.Name == definition.TopicName
+	if c.Each != "" {
+		c.present = &unwrap.Present{Pairs: c.Pairs}
+		for _, from := range c.sources[:len(t.Fields)] {
+			c.present.Reads = append(c.present.Reads, from.reads)
+		}
+	}
+	return nil
 }
 
 // getsWhole reports whether a driver gets the whole of a message that is an uplink, or resembles an uplink.
@@ -45,10 +65,17 @@ func (r *Reader) decode(c *compiled) (b unwrap.Batch, fault *payload.Error) {
 		b.Batch, fault = decoder.Decode(&c.format)
 	}
 	if fault == nil && c.Each != "" {
-		fault = b.Each(c.Each)
+		fault = b.Each(c.Each, c.present)
+	}
+	if fault == nil && len(b.Events) > sql.MaxEvents && !r.message.Corrections {
+		fault = &payload.Error{Detail: "it has more than 10,000 events; finish the upgrade of the cluster, and reread the type", TooLarge: true}
 	}
 	if fault == nil && c.Pairs != nil {
-		fault = b.Join(c.Driver, c.reads, r.message.Arrival)
+		topic := ""
+		if c.namesByTopic {
+			topic = r.topic()
+		}
+		fault = b.Join(c.Driver, c.reads, r.message.Arrival, topic)
 	}
 	return b, fault
 }

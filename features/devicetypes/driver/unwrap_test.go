@@ -95,7 +95,7 @@ drivers:
 func TestEachElementIsAReadingWithTheOuterMembers(t *testing.T) {
 	t.Parallel()
 	check(t, "fields: {t: number, fw: text}\ndrivers: [{each: data.log}]", [][2]string{
-		{`{"fw":1.10,"t":9,"data":{"id":1,"log":[ {"t":1} , {} ]}}`, `1 {"data":{"id":1},"t":1.0,"fw":"1.10"} {"data":{"id":1},"t":9.0,"fw":"1.10"}`},
+		{`{"fw":1.10,"t":9,"data":{"id":1,"log":[ {"t":1} , {} ]}}`, `1 {"data":{"id":1},"t":1.0,"fw":"1.10"} {"data":{"id":1},"fw":"1.10"} {"data":{"id":1},"t":9.0,"fw":"1.10"}`},
 		{`{"data":{"log":[3,{"t":1}]}}`, `1 {"data":{},"t":1.0} unreadable:*1`},
 		{`{"data":{"log":[]}}`, `1 {"data":{"log":[]}}`},
 		{`{"t":1,"data":{"log":[]}}`, `1 {"data":{"log":[]},"t":1.0}`},
@@ -128,6 +128,7 @@ func TestSenML(t *testing.T) {
 			},
 			{`[{"n":"t","v":2},{"n":"t","v":1,"t":-60}]`, `1 {"bt":1792929540,"t":1.0}@10-25T11:59:00 {"t":2.0}`},
 			{`[{"bn":"t","bv":20,"v":1},{"v":2}]`, `1 {"bn":"t","t":21.0} {"bn":"t","t":22.0}`},
+			{`[{"bs":10,"n":"t","v":1,"s":2}]`, `1 {"s":12,"t":1.0}`},
 			{`[{"v":1},{"n":"t","v":2}]`, `1 {"t":2.0} unreadable:*1`},
 		})
 	}
@@ -194,7 +195,7 @@ func TestInvalidSettingsAreNamed(t *testing.T) {
 	t.Parallel()
 	for _, setting := range []string{
 		"envelope: sigfox", "envelope: lorawan", "each: a..b", "each: 'a[*]'", "pairs: n", "pairs: {name: n}", "pairs: {name: n, value: n}",
-		"pairs: {name: n, values: v}", "max_age: 0s", "max_age: 5", "schema: '{}', format: avro",
+		"pairs: {name: n, values: v}", "pairs: {name: n, value: v, skip: 1}", "max_age: 0s", "max_age: 5", "schema: '{}', format: avro",
 	} {
 		key, _, _ := strings.Cut(setting, ":")
 		_, err := typefile.Parse("t.yaml", []byte("devices: tags.a = 1\nfields: {v: number}\ndrivers: [{"+setting+"}]"), typefile.Options{})

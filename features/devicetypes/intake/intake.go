@@ -48,7 +48,7 @@ type Options struct {
 	// Upgraded reports whether all nodes can read the marks of readings. The intake asks after each
 	// change of the settings.
 	Upgraded func() bool
-	// NamesTypes is like Upgraded for the name of the type in readings. It may be nil.
+	// NamesTypes is like Upgraded for [driver.Message.Corrections]. It may be nil.
 	NamesTypes func() bool
 	// CacheBytes limits the memory for senders.
 	CacheBytes int64
@@ -115,7 +115,7 @@ func (in *Intake) Read(ctx context.Context, m *registry.Telemetry, contents []re
 	b.calls = calls{decoders: in.decoders, ctx: ctx, sender: from.sender, relayed: m.Channel == registry.Relay, wait: wait}
 	b.message = driver.Message{
 		Sender: device.Ref{Device: m.DeviceID, Module: m.ModuleID}, Arrival: windows.TickOf(stamp), Twin: from.twin,
-		Marks: in.upgraded.Load(), NamesType: in.namesTypes.Load(),
+		Marks: in.upgraded.Load(), Corrections: in.namesTypes.Load(),
 	}
 	for _, c := range contents {
 		if len(b.buffer) > registry.MaxHeldReadings {

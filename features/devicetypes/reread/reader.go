@@ -214,8 +214,8 @@ func (r *reader) readAt(dst device.Readings, row *history.Row, arrival int64) (d
 	return r.drivers[r.from.t].Read(dst, &driver.Message{
 		Sender: r.from.ref, Bag: device.Bag(history.AppendBag(nil, row.Properties)), Body: row.Body,
 		Arrival: windows.Tick(arrival) * windows.Millisecond, Twin: r.from.values, Imported: row.Partition < 0,
-		Marks:     true, // rereads and raw imports wait for the same gate
-		NamesType: r.NamesTypes != nil && r.NamesTypes(),
+		Marks:       true, // rereads and raw imports wait for the same gate
+		Corrections: r.NamesTypes != nil && r.NamesTypes(),
 	}, r.Functions)
 }
 
@@ -274,12 +274,24 @@ func sameReadings(fresh, stored device.Readings) bool {
 
 // hasFailed excuses a batch that has only some unreadable events, unless the row would lose readings.
 func (r *reader) hasFailed(row *history.Row) bool {
-	if !slices.ContainsFunc(r.problems, func(p device.DriverProblem) bool { return p.Kind == driver.Unreadable }) {
+	isLoss := func(p device.DriverProblem) bool { return p.Kind == driver.Unreadable || p.Kind == driver.TooLarge }
+	if !slices.ContainsFunc(r.problems, isLoss) {
 		return false
 	}
-	good := len(valuesOf(r.readings))
-	wholeMessage := good == bytes.Count(r.readings, []byte("\n")) // no event has an error of its own
-	return wholeMessage || good < max(len(valuesOf(row.Readings)), 1)
+
+	// Earlier releases stored such a failure as a reading without fields. The error must replace it, or it stays stale.
+	stored := valuesOf(row.Readings)
+	hidesFailure := len(stored) > 0 && !hasFields(row.Readings) && !slices.ContainsFunc(stored, r.hasNameOfField)
+	if hidesFailure {
+		return false
+	}
+	return !hasFields(r.readings) || len(valuesOf(r.readings)) < len(stored)
+}
+
+// hasNameOfField reports whether a reading may have a field although it has no [device.Reading.FirstField], like those
+// of the oldest releases.
+func (r *reader) hasNameOfField(values map[string]any) bool {
+	return slices.ContainsFunc(r.from.t.Compiled.FieldNames(), func(name string) bool { return values[name] != nil })
 }
 
 // stored returns what queries see of a row, also if its sender had no type.

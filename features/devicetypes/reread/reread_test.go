@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/windows"
 )
@@ -127,4 +128,14 @@ func TestOverlayRepeatsTheJobsAndIgnoresLaterChanges(t *testing.T) {
 		r.must(err)
 		r.want(string(readings), string(r.rows[i].Readings))
 	}
+}
+
+func TestAFailureReplacesAReadingWithoutFields(t *testing.T) {
+	r := newRig(t)
+	r.send("a", `{"log":"x"}`).Readings = device.Readings(nil).Append(0, []byte(`{"log":"x"}`))
+	r.send("a", `{"t":1}`).Readings = device.Readings(nil).Append(0, []byte(`{"t":1}`))
+	r.apply(number, "{format: cbor}")
+
+	r.reread(`{}`, `"counts":{"changed":1,"keptFailed":1}`)
+	r.want(r.column("t"), "[1]")
 }

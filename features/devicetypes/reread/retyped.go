@@ -33,7 +33,12 @@ func (r *reader) mayBeRetyped(row *history.Row, recorded int64) bool {
 
 // hasFields reports whether a type has given some readings a value.
 func hasFields(all device.Readings) bool {
-	return slices.ContainsFunc(slices.Collect(all.All()), func(one device.Reading) bool { return one.FirstField > 0 })
+	for one := range all.All() {
+		if one.FirstField > 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // noteRetyped warns once in a job, because a decoder can make plausible numbers of another model's bytes.

@@ -27,7 +27,7 @@ func unwrapJSON(f *form, b unwrap.Batch, arrival windows.Tick) []payload.Event {
 	last := leavesOf(b.Events[len(b.Events)-1].JSON, maxLeaves) // SenML may begin with base fields alone
 	if i := slices.IndexFunc(outer, isReadings); i >= 0 {
 		f.title, f.settings.Each = "JSON with the array "+outer[i].title(), outer[i].title()
-		_ = b.Each(f.settings.Each) // the events before a limit suffice
+		_ = b.Each(f.settings.Each, nil) // the events before a limit suffice
 		last = lastElement(outer[i])
 	}
 	if i := slices.IndexFunc(last, isTime); i >= 0 && b.Several {
@@ -39,9 +39,9 @@ func unwrapJSON(f *form, b unwrap.Batch, arrival windows.Tick) []payload.Event {
 	}
 	if pairs != nil && b.Several { // outside a list, a name more likely names the device
 		f.title, f.settings.Pairs = f.title+" in pairs of "+pairs.Name+" and "+pairs.Value[0], pairs
-		_ = b.Join(&f.settings, map[string]bool{strings.ToLower(f.ownTime): true, "bn": true, "u": true}, arrival) // a message without events gets a note
+		_ = b.Join(&f.settings, map[string]bool{strings.ToLower(f.ownTime): true, "bn": true, "u": true}, arrival, "") // a message without events gets a note
 	}
-	return b.Events
+	return b.All()
 }
 
 // separatePairs makes several columns of a name that one device sends with several values of a member, such

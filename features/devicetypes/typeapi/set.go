@@ -237,6 +237,10 @@ func (h *handler) send(ctx context.Context, c *rest.Call, t *target, f *SetField
 		if err != nil {
 			change.Failure = err.Error()
 		}
+	case t.sensor != nil && t.sensor.Publish != nil:
+		if err = t.sensor.Publish(ctx, c.User.Name, name, f.Sent); err != nil {
+			return err
+		}
 	case t.sensor != nil:
 		_, old := t.notesOf(f.field)
 		relayed := device.FieldChange{Fields: []device.Wanted{{Field: f.Name, Value: f.Value, Sensor: t.ref.Device, Assignment: t.sensor.Assignment}}}

@@ -35,7 +35,7 @@ func (o *Options) targetOf(ctx context.Context, ref device.Ref, doc *device.Docu
 		return t, err
 	}
 	t.notes, err = o.Fleet.Wanted(ctx, ref)
-	if err != nil || t.sensor == nil {
+	if err != nil || t.sensor == nil || t.sensor.Publish != nil { // only a device has a queue
 		return t, err
 	}
 	t.relayed, err = o.Fleet.Wanted(ctx, device.Ref{Device: t.sensor.Via})

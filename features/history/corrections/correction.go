@@ -101,10 +101,16 @@ func (l List) Apply(row *history.Row) device.Readings {
 		return original
 	}
 
-	if m := l.message(row); m.changed {
-		return m.encode().CorrectedFrom(original)
+	m := l.message(row)
+	if !m.changed {
+		return original
 	}
-	return original
+
+	corrected := m.encode()
+	if original.HasShared() && len(corrected) > len(original) {
+		corrected = corrected.Share()
+	}
+	return corrected.CorrectedFrom(original)
 }
 
 // Has reports whether any correction has chosen a reading of a row.

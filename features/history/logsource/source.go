@@ -67,10 +67,11 @@ func (v *View) Since(ctx context.Context, ms int64) ([]int64, error) {
 
 // Scan calls visit with the rows between two offsets of a partition. If wanted is not nil, only the
 // records that it accepts become rows. The next row overwrites all bytes of a row.
-func (v *View) Scan(ctx context.Context, partition int32, from, to int64, columns history.Columns, wanted func(*eventlog.Record) bool, visit func(*history.Row) error) error {
+// wanted may change the columns before each row.
+func (v *View) Scan(ctx context.Context, partition int32, from, to int64, columns *history.Columns, wanted func(*eventlog.Record) bool, visit func(*history.Row) error) error {
 	var row history.Row
 	return v.log.SkimRange(ctx, v.Topic, partition, from, to, func(r *eventlog.Record) error {
-		if wanted != nil && !wanted(r) || !v.fill(&row, r, columns) {
+		if wanted != nil && !wanted(r) || !v.fill(&row, r, *columns) {
 			return nil
 		}
 		return visit(&row)

@@ -89,12 +89,24 @@ func (p *logPart) rows(ctx context.Context, columns history.Columns, visit func(
 // records is like rows, but matches decides which records of the log become rows.
 func (p *logPart) records(ctx context.Context, columns history.Columns, matches func(*eventlog.Record) bool, visit func(*history.Row) error) error {
 	q, next := p.query, p.from
+	sampled := p.filter.SampledProperties && columns != history.AllColumns // an overlay needs all columns
+
+	var sample rowSample
+	current := columns
 	wanted := func(r *eventlog.Record) bool {
 		next = r.Offset + 1
-		return matches(r)
+		if !matches(r) {
+			return false
+		}
+
+		current = columns
+		if sampled && !sample.takes(r.Key) {
+			current &^= history.Properties
+		}
+		return true
 	}
 	for {
-		err := q.view.Scan(ctx, p.partition, next, p.to, columns, wanted, visit)
+		err := q.view.Scan(ctx, p.partition, next, p.to, &current, wanted, visit)
 		if err == nil {
 			return nil
 		}
@@ -107,6 +119,28 @@ func (p *logPart) records(ctx context.Context, columns history.Columns, matches 
 		}
 		next = start
 	}
+}
+
+// rowSample chooses the rows that have [history.Filter.SampledProperties]. Those are the first rows of a part, and
+// the first of each class of keys, so that a busy device does not hide the others.
+type rowSample struct {
+	rows    int
+	byClass [256]uint8
+}
+
+func (s *rowSample) takes(key []byte) bool {
+	const firstRows, perClass = 512, 6
+	var class uint8
+	for _, c := range key {
+		class = class*31 + c
+	}
+
+	s.rows++
+	if s.byClass[class] == perClass {
+		return s.rows <= firstRows
+	}
+	s.byClass[class]++
+	return true
 }
 
 // rowsFromFiles reads a range of offsets from the files that were written since the snapshot was taken.

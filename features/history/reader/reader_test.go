@@ -198,6 +198,33 @@ func TestTheLogAloneSaysWhereItBegins(t *testing.T) {
 	})
 }
 
+func TestTheLogSamplesThePropertiesOfEachDevice(t *testing.T) {
+	onBothLogs(t, func(t *testing.T, r *rig) {
+		r.append(slices.Repeat([]eventlog.Record{message("busy", "{}", device.HeaderBag, "topic=a")}, 2000)...)
+		r.append(message("quiet", "{}", device.HeaderBag, "topic=b"))
+
+		f := history.Filter{To: math.MaxInt64, Columns: history.Key | history.Properties, SampledProperties: true}
+		s, err := New(Options{Log: r.log, Hub: "hub"}).Open(t.Context(), history.Devices, f)
+		must(t, err)
+		defer s.Close()
+
+		withTopic := map[string]int{}
+		for _, p := range s.Parts {
+			must(t, p.Scan(t.Context(), func(b *history.Batch) error {
+				return eachRow(b, func(row *history.Row) error {
+					if history.HasTopic(row.Properties) {
+						withTopic[string(row.Key)]++
+					}
+					return nil
+				})
+			}))
+		}
+		if busy := withTopic["busy"]; busy == 0 || busy > 1000 || withTopic["quiet"] != 1 {
+			t.Errorf("the rows with a topic are %v", withTopic)
+		}
+	})
+}
+
 func TestALongLogIsSplitIntoPartsThatAdvanceInTime(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")

@@ -39,7 +39,7 @@ func (q *query) firstOffsets(ctx context.Context) ([]int64, error) {
 		}
 
 		start := max(q.view.Gaps(int32(p)).Back(offset, probed), q.view.Ranges[p].Start)
-		if err := q.view.Scan(ctx, int32(p), start, offset, 0, probe, nil); err != nil {
+		if err := q.view.Scan(ctx, int32(p), start, offset, new(history.Columns), probe, nil); err != nil {
 			if _, err := q.view.StartAfter(ctx, int32(p), start, err); err != nil {
 				return nil, err
 			}

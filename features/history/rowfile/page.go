@@ -20,15 +20,16 @@ const fieldReadAhead = 256 << 10
 // The writer ends those pages together, so a stretch is a whole page of each. A stretch can span
 // several pages of the other columns, which are therefore read row by row.
 type page struct {
-	s       *scanner
-	sources []shred.Source // by column
-	slots   []*slot        // by column; nil for a field without a column in the file
-	marks   [markCount]slot
-	labels  []slot  // the span and the column current, if the file has them
-	fields  []*slot // each used field once, and then spare slots
-	used    int     // of fields
-	times   parquet.ColumnIndex
-	modules bool // the row group has messages of modules
+	s          *scanner
+	sources    []shred.Source // by column
+	slots      []*slot        // by column; nil for a field without a column in the file
+	marks      [markCount]slot
+	labels     []slot  // the span and the column current, if the file has them
+	fields     []*slot // each used field once, and then spare slots
+	used       int     // of fields
+	times      parquet.ColumnIndex
+	modules    bool // the row group has messages of modules
+	properties bool // the row group has messages with properties
 
 	from              int64 // the first row of the stretch
 	rows              int
@@ -108,6 +109,7 @@ func (p *page) beginGroup(group parquet.RowGroup) (err error) {
 		return damaged("%v", err)
 	}
 	p.modules = metadataOf(p.s.file, group, moduleColumn).Statistics.NullCount < group.NumRows()
+	p.properties = metadataOf(p.s.file, group, propertiesColumn).Statistics.NullCount < group.NumRows()
 	for c := range p.each {
 		if err := c.open(p.s.file, group); err != nil {
 			return err
@@ -194,6 +196,22 @@ func (p *page) Positions() ([]int32, []int64, error) {
 
 // HasModules implements [history.Page].
 func (p *page) HasModules() bool { return p.modules }
+
+// HasTopics implements [history.Page].
+func (p *page) HasTopics() (bool, error) {
+	if !p.properties || p.s.opened&history.Properties == 0 {
+		return false, nil
+	}
+
+	var first history.Row
+	if err := p.Row(0, history.Properties, &first); err != nil {
+		return false, err
+	}
+
+	c := &p.s.columns[propertiesColumn]
+	loaded := c.texts[p.from-c.first:]
+	return slices.ContainsFunc(loaded[:min(len(loaded), p.rows)], history.HasTopic), nil
+}
 
 // slotAt returns the slot of any column but the key and the time, or nil if the file lacks the column.
 func (p *page) slotAt(column int) *slot {

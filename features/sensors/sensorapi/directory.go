@@ -12,13 +12,15 @@ import (
 	"github.com/gemello/gemello/device/group/protect"
 	"github.com/gemello/gemello/features/sensors/store"
 	"github.com/gemello/gemello/ingest/mapping"
+	"github.com/gemello/gemello/ingest/mqtt/bus"
 )
 
-// Directory implements deviceactor.Sensors. All fields are required.
+// Directory implements deviceactor.Sensors. All fields but Broker are required.
 type Directory struct {
 	Store    *store.Store
 	Groups   group.Finder
 	Identity func(context.Context, device.Ref) (device.Entry, error)
+	Broker   bus.Publisher // takes the writes to the sensors of shared logins
 }
 
 // Sensor returns nil if no gateway speaks for ref. It reads both devices, because the store keeps an
@@ -32,7 +34,7 @@ func (d Directory) Sensor(ctx context.Context, ref device.Ref) (*device.Sensor, 
 	if err != nil {
 		return nil, err
 	}
-	gateway, err := d.Identity(ctx, device.Ref{Device: a.Via})
+	gateway, err := d.gatewayOf(ctx, a)
 	if err != nil && !errors.Is(err, device.ErrNotFound) {
 		return nil, fmt.Errorf("%w: cannot look up the gateway of %s; try again", device.ErrUnavailable, ref) // err could name a hidden gateway
 	}
@@ -41,13 +43,23 @@ func (d Directory) Sensor(ctx context.Context, ref device.Ref) (*device.Sensor, 
 	}
 	s := &device.Sensor{Name: a.Name, Via: a.Via, Assignment: a.Key(), Connects: !sensor.Presence.Updated.IsZero()}
 	s.MayPoll = !a.Created || sensor.Identity.Auth.Type != device.AuthSelfSigned
-	// Only a name that spans levels in the gateway's own topics may do so in a write.
-	spansLevels := slices.ContainsFunc(d.Store.Rules(), func(r store.Rule) bool {
-		return r.Via == a.Via && (r.Name == a.Rule || mapping.ID(r.Prefix, a.Name) == a.DeviceID) && strings.Contains(r.Template, "{deviceId...}")
+	if store.IsLogin(a.Via) {
+		s.Publish = d.publish
+	}
+
+	rules := slices.DeleteFunc(d.Store.Rules(), func(r store.Rule) bool {
+		serves := r.Name == a.Rule || mapping.ID(r.Prefix, a.Name) == a.DeviceID
+		return r.Via != a.Via || !serves
 	})
+	// Only a name that spans levels in the gateway's own topics may do so in a write.
+	spansLevels := slices.ContainsFunc(rules, func(r store.Rule) bool { return strings.Contains(r.Template, "{deviceId...}") })
+	isJoined := strings.Contains(a.Name, ":") && slices.ContainsFunc(rules, func(r store.Rule) bool { return r.Name == a.Rule && r.JoinsNames() })
+
 	switch {
 	case sensor.Identity.Status == device.Disabled || gateway.Identity.Status == device.Disabled:
 		s.Unwritable = "the sensor or its gateway is disabled; enable it first"
+	case isJoined:
+		s.Unwritable = fmt.Sprintf("the sensor's name %.80q has several parts, so it is no level of the gateway's topics; give the device a writable field for each channel instead", a.Name)
 	case strings.ContainsAny(a.Name, "+#"), strings.Contains(a.Name, "/") && !spansLevels:
 		s.Unwritable = fmt.Sprintf("the sensor's name %.80q has +, # or /, so it cannot be a level of a topic; rename the sensor in its gateway", a.Name)
 	}

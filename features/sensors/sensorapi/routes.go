@@ -88,7 +88,7 @@ func (o Options) report(ctx context.Context, c *rest.Call) error {
 	one := len(c.Path) > 4
 	for i, s := range all {
 		all[i].Problems = append(all[i].Problems, o.problems(&s.Rule)...)
-		if topics := s.Outcomes[store.Unmatched].Names; len(topics) > 0 && len(s.Outcomes) == 1 {
+		if topics := s.Outcomes[store.Unmatched].Names; len(topics) > 0 && matchesNothing(&all[i]) {
 			all[i].Problems = append(all[i].Problems, fmt.Sprintf("the rule %s has matched no message yet, but %s has published on topics such as %.120q; check --template and --ignore", s.Name, s.Via, topics))
 		}
 		for _, node := range missing {
@@ -105,6 +105,10 @@ func (o Options) report(ctx context.Context, c *rest.Call) error {
 	return reply(c, Report{Rules: append([]store.Status{}, all...)}, err)
 }
 
+// matchesNothing reports whether a rule is likely to be wrong, because it has seen only other topics. The
+// clients of a shared login publish all kinds of things, so their other topics say nothing about a rule.
+func matchesNothing(s *store.Status) bool { return len(s.Outcomes) == 1 && !store.IsLogin(s.Via) }
+
 // problems returns what keeps a valid rule from working, as far as that is known without messages.
 func (o Options) problems(r *store.Rule) (problems []string) {
 	if !o.Generic && !mqtttopic.IsAzure(r.Template) {
@@ -113,18 +117,28 @@ func (o Options) problems(r *store.Rule) (problems []string) {
 	if r.Create == 0 && len(o.Store.Sensors(r.Name)) == 0 {
 		problems = append(problems, "the rule "+r.Name+" has no sensors and may create none; add --create, or run 'gemello mqtt sensors assign'")
 	}
-	example := strings.NewReplacer("#", "+/+", "{deviceId...}", "+/+").Replace(r.Template) // a wildcard matches its own text
 	for _, other := range o.Store.Rules() {
-		if other.Via != r.Via || other.Name >= r.Name || other.NameFrom != "" {
-			continue
-		}
-		if p, err := mapping.Compile(mapping.Spec{Template: other.Template, Ignore: other.Ignore}); err == nil {
-			if _, takes := p.Match(example); takes {
-				problems = append(problems, fmt.Sprintf("the rule %s comes first by name, and takes topics of the rule %s; exclude them from %[1]s with --ignore", other.Name, r.Name))
-			}
-		}
+		problems = append(problems, takeover(&other, r)...)
 	}
 	return problems
+}
+
+// takeover returns a problem if a rule gets the messages that another rule is meant for.
+func takeover(first, second *store.Rule) []string {
+	if first.Via != second.Via || first.Name >= second.Name || len(first.NameFrom) > 0 {
+		return nil
+	}
+
+	p, err := mapping.Compile(mapping.Spec{Template: first.Template, Ignore: first.Ignore})
+	if err != nil {
+		return nil
+	}
+
+	example := strings.NewReplacer("#", "+/+", "{deviceId...}", "+/+").Replace(second.Template) // a wildcard matches its own text
+	if _, takes := p.Match(example); !takes {
+		return nil
+	}
+	return []string{fmt.Sprintf("the rule %s comes first by name, and takes topics of the rule %s; exclude them from %[1]s with --ignore", first.Name, second.Name)}
 }
 
 func (o Options) apply(ctx context.Context, c *rest.Call) error {
@@ -135,16 +149,21 @@ func (o Options) apply(ctx context.Context, c *rest.Call) error {
 	if r.Name != c.Path[4] {
 		return fmt.Errorf("%w: the body names the rule %.70q, but the path names %.70q; leave the name out of the body", device.ErrArgument, r.Name, c.Path[4])
 	}
-	leftovers := o.leftovers(ctx, &r)
+
+	effects := o.leftovers(ctx, &r)
+	for _, other := range o.Store.Rules() {
+		effects = append(effects, takeover(&r, &other)...)
+	}
+
 	result, err := o.Store.Apply(ctx, r, c.Audit)
-	return replyChange(c, Change{Result: result, Warnings: slices.Concat(o.problems(&r), leftovers, o.GroupTags().Warnings(TagWriters(r)...))}, err)
+	return replyChange(c, Change{Result: result, Warnings: slices.Concat(o.problems(&r), effects, o.GroupTags().Warnings(TagWriters(r)...))}, err)
 }
 
 // leftovers says what a rule that is about to be applied leaves as it is.
 func (o Options) leftovers(ctx context.Context, r *store.Rule) (warnings []string) {
 	rules, sensors := o.Store.Rules(), o.Store.Sensors(r.Name)
 	i := slices.IndexFunc(rules, func(old store.Rule) bool { return old.Name == r.Name })
-	gateway, _ := o.Identity(ctx, device.Ref{Device: r.Via}) // Apply reports the error
+	gateway, _ := o.gatewayOf(ctx, store.Assignment{Via: r.Via}) // Apply reports the error
 	if len(gateway.Identity.Scopes()) > 0 || gateway.Identity.IoTEdge {
 		warnings = append(warnings, "the rule does not apply to messages that come through an edge gateway; connect "+r.Via+" to the hub itself")
 	}
@@ -204,7 +223,10 @@ func (o Options) roles(ctx context.Context, c *rest.Call) (err error) {
 	if out.Sensor == nil || c.Group == nil {
 		return reply(c, out, err)
 	}
-	shown, err := o.Groups.Has(ctx, c.Group, out.Sensor.Via)
+	shown := false
+	if !store.IsLogin(out.Sensor.Via) {
+		shown, err = o.Groups.Has(ctx, c.Group, out.Sensor.Via)
+	}
 	if !shown {
 		out.Sensor.Via = ""
 	}

@@ -24,7 +24,11 @@ func (s *Store) Apply(ctx context.Context, r Rule, by device.Audit) (result stri
 	if err := r.Check(); err != nil {
 		return "", fmt.Errorf("%w: %w", device.ErrArgument, err)
 	}
-	generation, err := s.prepare(ctx, r.Via)
+	r.NameFrom = r.NameFrom.Given()
+	if err := s.checkUpgrade(&r); err != nil {
+		return "", err
+	}
+	generation, err := s.prepareGateway(ctx, r.Via)
 	if errors.Is(err, device.ErrNotFound) {
 		err = fmt.Errorf("%w; create the device first with 'gemello device create'", err)
 	}
@@ -43,7 +47,7 @@ func (s *Store) Apply(ctx context.Context, r Rule, by device.Audit) (result stri
 			return own, nil
 		}
 		effect.Costs = []string{"the rule passes to another gateway, or to a gateway that was deleted and created again"}
-		for _, a := range x.sensors {
+		for a := range x.sensors.all() {
 			switch moved := a.Assignment; {
 			case a.Rule != r.Name || old.Via == r.Via:
 			case a.gateway() != old.gateway() || a.DeviceID == r.Via: // a name must not get two devices
@@ -61,9 +65,9 @@ func (s *Store) Apply(ctx context.Context, r Rule, by device.Audit) (result stri
 
 // Delete removes a rule. The assignments stay, so that a corrected rule finds the gateway's sensors again.
 func (s *Store) Delete(ctx context.Context, name string, by device.Audit) error {
-	return s.change(ctx, by, func(*index) ([]settings.Entry, error) {
+	return s.change(ctx, by, func(x *index) ([]settings.Entry, error) {
 		effect, entries, err := collection().Delete(ctx, s.node.SharedSettings().Snapshot(), name, by)
-		if err == nil && len(s.Sensors(name)) > 0 {
+		if err == nil && cmp.Or(x.rules[name], &rule{}).sensors.len() > 0 {
 			effect.Costs = []string{"the rule's sensors keep their devices and assignments, but get no more messages or queued writes through this rule"}
 		}
 		return entries, err
@@ -88,10 +92,10 @@ func (s *Store) Assign(ctx context.Context, ruleName, name, deviceID string, by 
 			return nil, fmt.Errorf("%w: the gateway %s cannot be its own sensor; assign another device", device.ErrArgument, r.Via)
 		case s.lostGateway(ctx, r):
 			return nil, fmt.Errorf("%w: the gateway %s was deleted; apply the rule %s again first", rest.ErrConflict, r.Via, r.Name)
-		case x.sensors[deviceID] == nil && len(x.sensors) >= MaxSensors:
+		case x.sensors.get(deviceID) == nil && x.sensors.len() >= MaxSensors:
 			return nil, fmt.Errorf("%w: the hub already has %d sensors, which is the limit; delete one first", rest.ErrConflict, MaxSensors)
 		}
-		if old := r.sensors[name]; old != nil && old.DeviceID != deviceID {
+		if old := r.sensors.get(name); old != nil && old.DeviceID != deviceID {
 			entries, previous = append(entries, old.removal()), old.DeviceID
 		}
 		a := Assignment{Rule: r.Name, Name: name, DeviceID: deviceID, Generation: generation, Via: r.Via, ViaGeneration: r.ViaGeneration}
@@ -103,7 +107,7 @@ func (s *Store) Assign(ctx context.Context, ruleName, name, deviceID string, by 
 // Unassign ends the assignment of a sensor's name. The device stays.
 func (s *Store) Unassign(ctx context.Context, ruleName, name string, by device.Audit) error {
 	return s.change(ctx, by, func(x *index) ([]settings.Entry, error) {
-		a := cmp.Or(x.rules[ruleName], &rule{}).sensors[name]
+		a := cmp.Or(x.rules[ruleName], &rule{}).sensors.get(name)
 		if a == nil {
 			return nil, fmt.Errorf("%w: no rule %.64q has a sensor named %.128q; to see the names, run 'gemello mqtt sensors show RULE'", device.ErrNoObject, ruleName, name)
 		}
@@ -122,8 +126,8 @@ func (s *Store) prepare(ctx context.Context, deviceID string) (string, error) {
 
 // transact is [settings.Settings.Transact] with decoded values.
 func (s *Store) transact(ctx context.Context, change func(*index) ([]settings.Entry, error)) error {
-	defer s.view.Get()
-	return s.node.SharedSettings().Transact(ctx, func(map[string][]byte) ([]settings.Entry, error) { return change(s.view.Get()) })
+	defer s.latest()
+	return s.node.SharedSettings().Transact(ctx, func(map[string][]byte) ([]settings.Entry, error) { return change(s.latest()) })
 }
 
 func audited(e settings.Entry, action, object string, by device.Audit) []settings.Entry {

@@ -22,21 +22,27 @@ func (s *Store) IsGateway(deviceID, generation string) bool {
 // Map passes the telemetry in a gateway's publications to emit, in order. own has each publication as the
 // gateway's own message. Map blocks while it creates sensors.
 func (s *Store) Map(ctx context.Context, from registry.Telemetry, all []mapping.Publication, own []ingest.Message, emit func(registry.Telemetry)) {
-	b := batch{Store: s, gatewayID: from.DeviceID, emit: emit, arrival: s.now()}
+	b := s.newBatch(ctx, emit)
+	b.gatewayID = from.DeviceID
+	b.rules = s.current.Load().byGateway[gateway{from.DeviceID, from.GenerationID}]
+	for i := range all {
+		b.unread = all[i:]
+		if kept, ok := b.distribute(ctx, &own[i]); ok {
+			from.Body, from.Bag = kept.Body, kept.Bag
+			emit(from)
+		}
+	}
+}
+
+func (s *Store) newBatch(ctx context.Context, emit func(registry.Telemetry)) batch {
+	b := batch{Store: s, emit: emit, arrival: s.now()}
 	if s.devices.mu.TryLock() {
 		if b.arrival.Sub(s.devices.swept) > trustFor {
 			_ = s.sweepLocked(ctx, trustFor/2) // the next sweep tries again
 		}
 		s.devices.mu.Unlock()
 	}
-	b.rules = s.current.Load().byGateway[gateway{from.DeviceID, from.GenerationID}]
-	for i := range all {
-		b.unread = all[i:]
-		if kept, ok := b.distribute(ctx, own[i]); ok {
-			from.Body, from.Bag = kept.Body, kept.Bag
-			emit(from)
-		}
-	}
+	return b
 }
 
 // batch is one call of [Store.Map].
@@ -65,7 +71,8 @@ func (b *batch) split(p mapping.Publication) (found *rule, parts mapping.Split) 
 }
 
 // distribute emits the sensors' parts of the current publication, and returns what stays the gateway's own.
-func (b *batch) distribute(ctx context.Context, own ingest.Message) (ingest.Message, bool) {
+// own is nil for a shared login, which keeps nothing.
+func (b *batch) distribute(ctx context.Context, own *ingest.Message) (*ingest.Message, bool) {
 	r, parts := b.split(b.unread[0])
 	if r == nil {
 		for _, tried := range b.rules {
@@ -84,17 +91,20 @@ func (b *batch) distribute(ctx context.Context, own ingest.Message) (ingest.Mess
 			refused = append(refused, i)
 		}
 	}
+	if own == nil {
+		return nil, false
+	}
 	rest, ok := parts.Rest(refused)
 	if ok && len(refused) < parts.Len() {
 		if t, err := b.converter.Convert(rest, mapping.Match{Name: b.gatewayID}); err == nil {
-			own = t.Message
+			own = &t.Message
 		}
 	}
 	return own, ok
 }
 
 // deliver emits the part of sensor i, if the gateway may speak for that sensor.
-func (b *batch) deliver(ctx context.Context, r *rule, parts *mapping.Split, i int, m ingest.Message) (outcome string, err error) {
+func (b *batch) deliver(ctx context.Context, r *rule, parts *mapping.Split, i int, m *ingest.Message) (outcome string, err error) {
 	a, outcome := b.find(r, parts.Name(i))
 	if outcome == missing && !b.created {
 		b.err, b.created = b.createMissing(ctx), true
@@ -106,12 +116,12 @@ func (b *batch) deliver(ctx context.Context, r *rule, parts *mapping.Split, i in
 	case outcome != stored:
 		return outcome, b.err
 	}
-	if !parts.Whole() {
+	if m == nil || !parts.Whole() {
 		t, err := parts.Telemetry(i, b.converter)
 		if err != nil || t.Size > ingest.MaxMessage {
 			return missing, cmp.Or(err, ingest.ErrTooLarge)
 		}
-		m = t.Message
+		m = &t.Message
 	}
 	b.emit(registry.Telemetry{DeviceID: a.DeviceID, GenerationID: a.Generation, Auth: "device;gateway", Body: m.Body, Bag: m.Bag, Channel: registry.Relay})
 	return stored, nil
@@ -121,7 +131,7 @@ func (b *batch) deliver(ctx context.Context, r *rule, parts *mapping.Split, i in
 func (s *Store) find(r *rule, name string) (_ *sensor, outcome string) {
 	x := s.current.Load()
 	r = x.present(r)
-	switch a := r.sensors[name]; {
+	switch a := r.sensors.get(name); {
 	case a == nil && r.Create == 0:
 		return nil, unassigned
 	case a == nil && x.room(r) <= 0:

@@ -20,7 +20,16 @@ func (r *Rule) Check() error {
 
 // Describe returns the resource of a rule, which does not include the rule's assignments.
 func (r *Rule) Describe() *resource.Resource {
-	return &resource.Resource{Ref: resource.SensorRule.Named(r.Name), YAML: resource.FlatYAML(*r, Rule{})}
+	given := *r
+	given.NameFrom = r.NameFrom.Given()
+
+	options := resource.OptionsOf(given, Rule{})
+	for i := 0; i < len(options.Content); i += 2 {
+		if options.Content[i].Value == "name_from" && len(r.NameFrom) == 1 { // a single part is a text, as in JSON
+			options.Content[i+1] = options.Content[i+1].Content[0]
+		}
+	}
+	return &resource.Resource{Ref: resource.SensorRule.Named(r.Name), YAML: resource.Encode(options)}
 }
 
 func collection() *settings.Collection[*rule] {
@@ -28,7 +37,7 @@ func collection() *settings.Collection[*rule] {
 		Kind: resource.SensorRule, Prefix: rulePrefix, Object: "mqtt/sensors/", Limit: MaxRules, NotFound: NotFound,
 		Full: fmt.Errorf("%w: the hub already has %d sensor rules, which is the limit; delete one first", rest.ErrConflict, MaxRules),
 		Decode: func(name string, value []byte) (*rule, error) {
-			if r := decodeRule(name, value, nil); r.pattern != nil {
+			if r := decodeRule(name, value); r.pattern != nil {
 				return r, nil
 			}
 			return nil, errors.New("the stored rule is damaged or from a newer version of gemello")
@@ -42,7 +51,7 @@ func collection() *settings.Collection[*rule] {
 // Source lists the rules.
 func (s *Store) Source() resource.Source {
 	return settings.WithProblems(collection().Source(s.node.SharedSettings(), users.Administer), func(ctx context.Context, name string) string {
-		if r := s.view.Get().rules[name]; r != nil && s.lostGateway(ctx, r) {
+		if r := s.latest().rules[name]; r != nil && s.lostGateway(ctx, r) {
 			return "the gateway " + r.Via + " was deleted"
 		}
 		return ""

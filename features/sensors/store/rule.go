@@ -7,12 +7,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest/mapping"
 )
 
-// Limits of a hub. Every node holds all assignments in memory, and scans them when a setting changes.
+// Limits of a hub. Every node holds all assignments in memory.
 const (
 	MaxRules   = 1000
 	MaxSensors = 50_000
@@ -20,13 +21,13 @@ const (
 
 // Rule says which messages of a gateway belong to sensors.
 type Rule struct {
-	Name     string   `json:"name" yaml:"name"`
-	Via      string   `json:"via" yaml:"via"` // the gateway's device ID
-	Template string   `json:"template" yaml:"template"`
-	Ignore   []string `json:"ignore,omitempty" yaml:"ignore" split:"never"`
-	NameFrom string   `json:"nameFrom,omitempty" yaml:"name_from"`
-	Each     string   `json:"each,omitempty" yaml:"each"`
-	Prefix   string   `json:"prefix,omitempty" yaml:"prefix"`
+	Name     string            `json:"name" yaml:"name"`
+	Via      string            `json:"via" yaml:"via"` // the gateway's device ID, or login/NAME
+	Template string            `json:"template" yaml:"template"`
+	Ignore   []string          `json:"ignore,omitempty" yaml:"ignore" split:"never"`
+	NameFrom mapping.NameParts `json:"nameFrom,omitempty" yaml:"name_from" split:"never"`
+	Each     string            `json:"each,omitempty" yaml:"each"`
+	Prefix   string            `json:"prefix,omitempty" yaml:"prefix"`
 	// Create is the most devices that the rule may create, and Tags are their initial tags, apart from label.
 	Create int            `json:"create" yaml:"create"`
 	Tags   map[string]any `json:"tags,omitempty" yaml:"tags"`
@@ -58,6 +59,20 @@ func (r *Rule) compile() (*mapping.Pattern, error) {
 		return nil, fmt.Errorf("a device cannot have the rule's tags: %w", err)
 	}
 	return mapping.Compile(mapping.Spec{Template: r.Template, Ignore: r.Ignore, NameFrom: r.NameFrom, Each: r.Each, Prefix: r.Prefix})
+}
+
+// JoinsNames reports whether the names of the rule's sensors have several parts.
+func (r *Rule) JoinsNames() bool {
+	p, err := r.compile()
+	return err == nil && p.JoinsNames()
+}
+
+// checkUpgrade refuses a valid rule that an earlier node of the cluster would misread.
+func (s *Store) checkUpgrade(r *Rule) error {
+	if p, err := r.compile(); err != nil || p.IsBasic() {
+		return err
+	}
+	return s.node.CheckLevel(actors.LevelCorrections, "sensor names from several parts or from keys")
 }
 
 // twin returns the initial twin of a sensor.

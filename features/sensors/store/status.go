@@ -115,7 +115,7 @@ func (s *Store) Status(ctx context.Context) (all []Status, silent []string, err 
 				sum[outcome] = newer
 			}
 		}
-		all = append(all, Status{r.Rule, len(r.sensors), r.created, s.problemsOf(ctx, r, sum), sum, resource.Sum(r.stored)})
+		all = append(all, Status{r.Rule, r.sensors.len(), r.created, s.problemsOf(ctx, r, sum), sum, resource.Sum(r.stored)})
 	}
 	return all, silent, err
 }
@@ -125,7 +125,7 @@ func (s *Store) Run(ctx context.Context, report func([]Status)) {
 	const orphanTicks = 10 // each change cleans its own queue, so the repetition is rarely needed
 	ticks := 0
 	for ctx.Err() == nil {
-		changed, x := s.node.SettingsMoved(), s.view.Get()
+		changed, x := s.node.SettingsMoved(), s.latest()
 		select {
 		case <-changed:
 		case <-ctx.Done():
@@ -144,6 +144,9 @@ func (s *Store) Run(ctx context.Context, report func([]Status)) {
 }
 
 func (s *Store) lostGateway(ctx context.Context, r *rule) bool {
+	if IsLogin(r.Via) {
+		return s.LoginGeneration(r.Via) != r.ViaGeneration
+	}
 	entry, err := s.node.Identity(ctx, device.Ref{Device: r.Via})
 	return errors.Is(err, device.ErrNotFound) || (err == nil && entry.Identity.GenerationID != r.ViaGeneration)
 }
@@ -157,13 +160,13 @@ func (s *Store) problemsOf(ctx context.Context, r *rule, counts map[string]Count
 		return []string{fmt.Sprintf("the gateway %s of the sensor rule %s was deleted; apply the rule again and assign its sensors, or delete the rule", r.Via, r.Name)}
 	}
 	explain := func(c Count, holds bool, cause string) {
-		i := slices.IndexFunc(c.Names, func(name string) bool { return r.sensors[name] == nil || r.sensors[name].Generation == "" })
+		i := slices.IndexFunc(c.Names, func(name string) bool { return r.sensors.get(name) == nil || r.sensors.get(name).Generation == "" })
 		if holds && i >= 0 && s.now().Sub(c.Last) < time.Hour {
-			problems = append(problems, fmt.Sprintf("the gateway %s keeps messages such as those of %.80q as its own, because the sensor rule %s %s", r.Via, c.Names[i], r.Name, cause))
+			problems = append(problems, fmt.Sprintf("%s, because the sensor rule %s %s", r.fateOf(c.Names[i]), r.Name, cause))
 		}
 	}
 	explain(counts[overLimit], r.created >= r.Create, fmt.Sprintf("has reached its limit of %d devices; raise --create, add --ignore, or delete unused sensors", r.Create))
-	explain(counts[overLimit], len(s.current.Load().sensors) >= MaxSensors, fmt.Sprintf("has reached the hub's limit of %d sensors; delete unused sensors", MaxSensors))
+	explain(counts[overLimit], s.current.Load().sensors.len() >= MaxSensors, fmt.Sprintf("has reached the hub's limit of %d sensors; delete unused sensors", MaxSensors))
 	others := counts[taken]
 	others.Names = nil
 	for _, name := range counts[taken].Names {
@@ -176,6 +179,6 @@ func (s *Store) problemsOf(ctx context.Context, r *rule, counts map[string]Count
 	}
 	explain(others, true, "is not assigned the device that has the sensor's ID; run 'gemello mqtt sensors assign', or change --prefix")
 	explain(counts[missing], true, "could not create the device: "+counts[missing].Error)
-	explain(counts[unnamed], len(r.sensors) == 0, "finds no sensor: "+counts[unnamed].Error)
+	explain(counts[unnamed], r.sensors.len() == 0, "finds no sensor: "+counts[unnamed].Error)
 	return problems
 }

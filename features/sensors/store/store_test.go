@@ -218,7 +218,7 @@ func TestACorrectedRuleKeepsItsSensors(t *testing.T) {
 
 func TestTheRestOfABatchStaysWithTheGateway(t *testing.T) {
 	t.Parallel()
-	r := start(t, Rule{Name: "t", Via: "gw", Template: "t", NameFrom: "n", Each: "m", Create: 3})
+	r := start(t, Rule{Name: "t", Via: "gw", Template: "t", NameFrom: []string{"n"}, Each: "m", Create: 3})
 	r.want(`gw{"v":1}`, "gw", `t={"v":1}`)
 	r.wantProblem("--name-from")
 	odd := mapping.ID("", "\x00\u0085$.")
@@ -232,12 +232,12 @@ func TestTheRestOfABatchStaysWithTheGateway(t *testing.T) {
 func TestCreationContinuesAfterACrash(t *testing.T) {
 	t.Parallel()
 	r := start(t, zigbee(3))
-	rule := r.view.Get().rules["z"]
+	rule := r.latest().rules["z"]
 	for _, name := range []string{"reserved", "created", "foreign"} {
 		a := Assignment{Rule: "z", Name: name, DeviceID: "z-" + name, Via: "gw", ViaGeneration: rule.ViaGeneration, Created: true}
 		r.must(r.node.SharedSettings().Put(t.Context(), a.entry(strings.Repeat("A", 64))))
 	}
-	_, err := r.createDevice(t.Context(), rule, r.view.Get().sensors["z-created"])
+	_, err := r.createDevice(t.Context(), rule, r.latest().sensors.get("z-created"))
 	r.must(err)
 	r.put("z-foreign", "", device.Enabled)
 	newRig(t, r.node).want("z-reserved z-created gw", "gw", "z/reserved", "z/created", "z/foreign")
@@ -245,7 +245,7 @@ func TestCreationContinuesAfterACrash(t *testing.T) {
 
 func TestTheStoredBytes(t *testing.T) {
 	t.Parallel()
-	r := start(t, Rule{Name: "t", Via: "gw", Template: "t/#", Ignore: []string{"t/x"}, NameFrom: "n", Each: "m", Prefix: "p", Create: 1, Tags: map[string]any{"k": 1}})
+	r := start(t, Rule{Name: "t", Via: "gw", Template: "t/#", Ignore: []string{"t/x"}, NameFrom: []string{"n"}, Each: "m", Prefix: "p", Create: 1, Tags: map[string]any{"k": 1}})
 	r.send("gw", `t={"m":[{"n":"a"}]}`)
 	generations := strings.NewReplacer("GW", r.twin("gw").Identity.GenerationID, "PA", r.twin("pa").Identity.GenerationID)
 	for key, want := range map[string]string{

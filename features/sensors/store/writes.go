@@ -33,7 +33,7 @@ func (s *Store) change(ctx context.Context, by device.Audit, entriesOf func(*ind
 	err := s.transact(ctx, func(x *index) ([]settings.Entry, error) {
 		entries, err := entriesOf(x)
 		for _, e := range entries {
-			if a := x.sensors[strings.TrimPrefix(e.Key, devicePrefix)]; a != nil && a.Generation != "" {
+			if a := x.sensors.get(strings.TrimPrefix(e.Key, devicePrefix)); a != nil && a.Generation != "" {
 				gateways = append(gateways, a.Via)
 			} else if r := x.rules[strings.TrimPrefix(e.Key, rulePrefix)]; r != nil && r.pattern != nil {
 				gateways = append(gateways, r.Via)
@@ -57,12 +57,12 @@ func (s *Store) change(ctx context.Context, by device.Audit, entriesOf func(*ind
 func (s *Store) dropAllOrphans(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	x, gateways := s.view.Get(), map[string]bool{}
+	x, gateways := s.latest(), map[string]bool{}
 	for g := range x.byGateway {
 		gateways[g.id] = true
 	}
-	for _, a := range x.sensors { // assignments outlive their rule
-		gateways[a.Via] = true
+	for g := range x.gateways { // assignments outlive their rule
+		gateways[g.id] = true
 	}
 	for id := range gateways {
 		if ctx.Err() == nil {
@@ -73,6 +73,9 @@ func (s *Store) dropAllOrphans(ctx context.Context) {
 
 // dropOrphans withdraws the writes in a gateway's queue whose assignments have ended.
 func (s *Store) dropOrphans(ctx context.Context, gatewayID string, by device.Audit) error {
+	if IsLogin(gatewayID) { // has no queue
+		return nil
+	}
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	ref := device.Ref{Device: gatewayID}
@@ -88,7 +91,7 @@ func (s *Store) dropOrphans(ctx context.Context, gatewayID string, by device.Aud
 	if err := s.node.SharedSettings().CatchUpShared(ctx); err != nil {
 		return err
 	}
-	s.view.Get()
+	s.latest()
 	for _, w := range notes {
 		a, assigned := s.AssignmentOf(w.Sensor)
 		if w.Sensor == "" || w.Queued == nil || (assigned && a.Via == gatewayID && a.Key() == w.Assignment) {
