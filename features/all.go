@@ -74,7 +74,7 @@ func All(o Options) []hub.Feature {
 		history.Feature(&past, history.Needs{Types: types.Stored, Fields: types.Fields, Doubts: repairs.Doubts, SoFar: repairs.SoFar, Commits: commits}, o.History),
 		dashboards.Feature(),
 		sso.Feature(),
-		sensors.Feature(),
+		sensors.Feature(sensors.Needs{MQTT: broker.Publisher, LoginGeneration: broker.LoginGeneration}),
 		devicetypes.Feature(&types), // this and the following features need Parts.Past, which history sets
 		alarms.Feature(&rules, alarms.Needs{SinkProblems: outputs.SinkProblems, RuleWarnings: types.RuleWarnings, Units: types.Units}, o.Alarms),
 		postgres.Feature(),

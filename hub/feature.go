@@ -72,6 +72,8 @@ type Hooks struct {
 	AMQP func(*amqp.Options)
 	// Broker passes messages between MQTT clients. Only one feature may have a broker.
 	Broker bus.Broker
+	// Logins signs in the clients of shared logins. It counts only together with Broker.
+	Logins bus.Logins
 	// Issuer becomes [Parts.Issuer] for the features that are opened later. Only one feature may set it.
 	Issuer issuance.Issuer
 	// Writable becomes [api.AdminOptions.Writable]. Only one feature may set it.

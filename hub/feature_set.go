@@ -148,6 +148,15 @@ func (s featureSet) broker() bus.Broker {
 	return nil
 }
 
+func (s featureSet) logins() bus.Logins {
+	for _, h := range s {
+		if h.Broker != nil {
+			return h.Logins
+		}
+	}
+	return nil
+}
+
 func (s featureSet) histories() topicadmin.Histories {
 	for _, h := range s {
 		if h.Histories != nil {

@@ -3,6 +3,7 @@ package hub
 import (
 	"context"
 	"net"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -75,11 +76,14 @@ func (n *nodeServers) openProtocols(in *intake) {
 	// MQTT handshakes, AMQP handshakes and refused MQTT clients all count toward limits.connections,
 	// and must not fill that limit together.
 	handshakes := min(n.cfg.Limits.Handshakes, max(n.cfg.Limits.Connections/4, 1))
+	acceptsUser := in.filters.Accepts(ipfilter.Service)
 	in.mqtt = mqtt.New(mqtt.Options{Hub: n.role.Devices, Registrar: n.role.Registrar, Logger: n.Env.Logger, Registerer: n.registry, Clock: n.Env.Clock.Now,
 		Pools: n.Env.Pools, HandshakeData: n.Env.Listeners.HandshakeData, Gate: n.Env.Listeners.Gate,
 		Limits: mqtt.Limits{Handshakes: handshakes, BufferBytes: int(n.memory.Shares.MQTTRouter)}, Refused: n.refusals.Note, HeldUntil: n.node.HeldUntil,
 		Generic: n.cfg.MQTT.AcceptsGeneric(), PasswordsWithoutTLS: n.cfg.MQTT.PasswordsWithoutTLS, WrapValues: n.cfg.MQTT.WrapValues,
-		Broker: n.features.broker(), MaxMessage: MQTTLimit(n.cfg, n.node), AcceptsUser: in.filters.Accepts(ipfilter.Service)})
+		Broker: n.features.broker(), MaxMessage: MQTTLimit(n.cfg, n.node), AcceptsUser: acceptsUser,
+		// The clients of a shared login are devices, but have the topics of a user.
+		Logins: n.features.logins(), AcceptsLogin: func(a netip.Addr) bool { return acceptsUser(a) && in.access.Accepts(a) }})
 	o := amqp.Options{Hub: n.role.Devices, Registrar: n.role.Registrar, Verify: n.role.Verify, VerifyShared: in.access.VerifyShared,
 		Services: admission.Services{Hub: in.access, Accepts: in.filters.Accepts(ipfilter.Service)}, Events: newEventsAdapter(n.node, n.log, n.cfg.Hub, n.Env.Logger),
 		IsEdge: in.access.IsEdge, Queued: in.access.QueuedCommands, Hostname: n.cfg.Hostnames[0],

@@ -45,6 +45,7 @@ func (h healthAdapter) Components() []api.Component {
 	if leaders := h.n.leading.Leaders(); len(leaders) > 0 {
 		list = append(list, api.Component{Name: "leaders", State: api.Available, Detail: strings.Join(leaders, ", ")})
 	}
+	list = append(list, h.n.Env.Listeners.AwaitedComponents()...)
 	for _, m := range h.n.Env.Listeners.Missing {
 		list = append(list, m.Component())
 	}

@@ -108,6 +108,9 @@ export type LinkedHubChange = components["schemas"]["LinkedHubChange"];
 export type PersonLabel = components["schemas"]["PersonLabel"];
 export type StartedLogin = components["schemas"]["StartedLogin"];
 export type FinishedLogin = components["schemas"]["FinishedLogin"];
+export type MQTTLogin = components["schemas"]["MQTTLogin"];
+export type MQTTLoginList = components["schemas"]["MQTTLoginList"];
+export type MQTTLoginChanges = components["schemas"]["MQTTLoginChanges"];
 export type MQTTRuleRequest = components["schemas"]["MQTTRuleRequest"];
 export type MQTTRule = components["schemas"]["MQTTRule"];
 export type MQTTRuleList = components["schemas"]["MQTTRuleList"];
@@ -2066,7 +2069,37 @@ export interface components {
             rights: string[];
             operations: string[];
         };
-        /** @description Specify exactly one of `device`, `devices` and `user`, and at least one topic filter. */
+        MQTTLogin: {
+            name: string;
+            /**
+             * @description An imported hash is replaced when its password is first used.
+             * @enum {unknown}
+             */
+            password: "set" | "imported" | "none";
+            /** @description The networks whose clients need no known user name. */
+            anonymous?: string[];
+            /** @description False if MQTT rules name the login's topics. */
+            allTopics: boolean;
+            /** Format: date-time */
+            created?: string;
+            /** Format: date-time */
+            changed?: string;
+            /** @description Why the login admits nobody. */
+            problem?: string;
+        };
+        MQTTLoginList: {
+            logins: components["schemas"]["MQTTLogin"][];
+        };
+        MQTTLoginChanges: {
+            logins: {
+                name: string;
+                /** @enum {unknown} */
+                result: "created" | "updated" | "unchanged";
+            }[];
+            /** @description What in the node's configuration keeps the clients out. */
+            warnings?: string[];
+        };
+        /** @description Specify exactly one of `device`, `devices`, `user` and `login`, and at least one topic filter. */
         MQTTRuleRequest: {
             /** @description The ID of an existing device, or `DEVICE/MODULE`. */
             device?: string;
@@ -2074,6 +2107,8 @@ export interface components {
             devices?: string;
             /** @description The name of an existing user. */
             user?: string;
+            /** @description The name of an existing shared login, which then has only the topics of its rules. */
+            login?: string;
             /** @description At most 16 topic filters. The level `{id}` stands for the device's ID. */
             publish?: string[];
             /** @description At most 16 topic filters, as for `publish`. */
@@ -2086,6 +2121,7 @@ export interface components {
             device?: string;
             devices?: string;
             user?: string;
+            login?: string;
             publish: string[];
             subscribe: string[];
             /** Format: date-time */
@@ -2140,7 +2176,7 @@ export interface components {
         };
         MQTTClient: {
             /** @enum {unknown} */
-            kind: "device" | "user" | "sink";
+            kind: "device" | "user" | "sink" | "login";
             /** @description The name of a module is `DEVICE/MODULE`. */
             name: string;
             /** @description The client ID of a user's connection. */
@@ -2187,7 +2223,7 @@ export interface components {
         /** @description Who published a message. A viewer with topic patterns does not see publishers. */
         MQTTPublisher: {
             /** @enum {unknown} */
-            kind: "device" | "user" | "sink";
+            kind: "device" | "user" | "sink" | "login";
             /** @description The name of a module is `DEVICE/MODULE`. */
             name: string;
             /** @description The client ID of a user's connection. */
@@ -3693,15 +3729,15 @@ export interface components {
         };
         SensorRule: {
             name?: string;
-            /** @description The device ID of the gateway. */
+            /** @description The device ID of the gateway, `login/NAME` for a shared login, or `login/*` for all shared logins. */
             via: string;
             /** @description A topic filter, with `{deviceId}` at the level that names the sensor. */
             template: string;
             /** @description Filters or templates of topics that stay the gateway's own. */
             ignore?: string[];
-            /** @description The member of the payload that names the sensor. */
-            nameFrom?: string;
-            /** @description The array whose elements have that member. */
+            /** @description What names the sensor: a member of the payload, a `{placeholder}` of the template, or `{key}`. A list has the parts of a name. */
+            nameFrom?: string | string[];
+            /** @description The array whose elements have that member, or the object whose keys are `{key}`. */
             each?: string;
             /** @description The beginning of the IDs of new devices. */
             prefix?: string;
@@ -3712,15 +3748,15 @@ export interface components {
         };
         SensorRuleStatus: {
             name: string;
-            /** @description The device ID of the gateway. */
+            /** @description The device ID of the gateway, `login/NAME` for a shared login, or `login/*` for all shared logins. */
             via: string;
             /** @description A topic filter, with `{deviceId}` at the level that names the sensor. */
             template: string;
             /** @description Filters or templates of topics that stay the gateway's own. */
             ignore?: string[];
-            /** @description The member of the payload that names the sensor. */
-            nameFrom?: string;
-            /** @description The array whose elements have that member. */
+            /** @description What names the sensor: a member of the payload, a `{placeholder}` of the template, or `{key}`. A list has the parts of a name. */
+            nameFrom?: string | string[];
+            /** @description The array whose elements have that member, or the object whose keys are `{key}`. */
             each?: string;
             /** @description The beginning of the IDs of new devices. */
             prefix?: string;
@@ -4542,6 +4578,8 @@ export interface components {
             pairs?: {
                 name: string;
                 value: string[];
+                /** @description With the name `topic`, how many levels of the topic come before the name. */
+                skip?: number;
             };
             /** @description A duration, such as `7d`. An older time of measurement is a bad time. */
             maxAge?: string;

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/gemello/gemello/actors"
@@ -16,6 +17,8 @@ import (
 	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/device/group/protect"
 	"github.com/gemello/gemello/device/resource"
+	"github.com/gemello/gemello/features/pubsub/loginapi"
+	"github.com/gemello/gemello/features/pubsub/logins"
 	"github.com/gemello/gemello/features/pubsub/pubsubapi"
 	"github.com/gemello/gemello/features/pubsub/rights"
 	"github.com/gemello/gemello/features/pubsub/rightsapi"
@@ -38,8 +41,10 @@ const startWait = time.Second
 // the broker that the MQTT server uses, for a fault test.
 func Feature(exports *Exports, wrap func(bus.Broker) bus.Broker) hub.Feature {
 	return hub.Feature{Name: "pubsub", Topics: topics, Open: func(p *hub.Parts) (*hub.Hooks, error) {
+		shared := newLogins(p)
+		exports.logins = shared
 		keeper := rights.New(rights.Options{
-			Hub: p.Config.Hub, Groups: p.Groups, AlarmTopic: p.Actors.SharedSettings().AlarmTopic,
+			Login: shared.Find, Hub: p.Config.Hub, Groups: p.Groups, AlarmTopic: p.Actors.SharedSettings().AlarmTopic,
 			SharedGateways: func(m group.Members) []string { return p.Actors.Sensors().Shared(m) },
 			Settings:       p.Actors.SharedSettings(), Users: p.Users, Devices: p.Actors, Refused: p.Refused, Now: p.Clock.Now, Logger: p.Logger,
 		})
@@ -50,7 +55,7 @@ func Feature(exports *Exports, wrap func(bus.Broker) bus.Broker) hub.Feature {
 			role := p.Lead(lead.Job{Name: "mqtt broker", Run: func(ctx context.Context) { s.Sweep(ctx) }, StandsIn: p.Actors.StandsInForBroker})
 			s = supervisor.Start(supervisorOptions(p, keeper, role))
 			exports.publisher = s
-			hooks = brokerHooks(p, s, keeper)
+			hooks = brokerHooks(p, s, keeper, shared)
 			if wrap != nil {
 				hooks.Broker = wrap(s)
 			}
@@ -64,11 +69,21 @@ func Feature(exports *Exports, wrap func(bus.Broker) bus.Broker) hub.Feature {
 		hooks.TagReaders = []groups.Source{groups.FromFunc("mqtt", protect.Reader{What: "an MQTT rule", Rights: true}, keeper.ProtectedTags)}
 		hooks.AdminRoutes = func(a *api.Admin) (routes []rest.Route) {
 			routes = append(routes, rightsapi.Routes(rightsapi.Options{Rights: keeper, Broker: p.Config.MQTT.Broker})...)
+			routes = append(routes, loginapi.Routes(loginapi.Options{Logins: shared, HasRules: keeper.LoginHasRules, Config: p.Config})...)
 			routes = append(routes, pubsubapi.Routes(admin, a.AdmitSearch)...)
 			return routes
 		}
 		return hooks, nil
 	}}
+}
+
+func newLogins(p *hub.Parts) *logins.Store {
+	return logins.New(logins.Options{
+		Settings: p.Actors.SharedSettings(), Sealer: p.Sealer, Now: p.Clock.Now, Logger: p.Logger, Registerer: p.Registerer,
+		Users: p.Users, Identity: p.Actors.SealedIdentity,
+		Ready:   func() error { return p.Actors.CheckLevel(actors.LevelCorrections, "shared logins") },
+		Gateway: func(name, generation string) bus.Gateway { return p.Access.LoginGateway(name, generation) },
+	})
 }
 
 func supervisorOptions(p *hub.Parts, r router.Rights, role *lead.Role) supervisor.Options {
@@ -84,7 +99,7 @@ func supervisorOptions(p *hub.Parts, r router.Rights, role *lead.Role) superviso
 		Leads:  func() bool { return role.Leads() && (p.OtherNodes != nil || p.Actors.Runs(0)) },
 		Limits: state.Limits{RetainedBytes: shares.MQTTRetained, SessionBytes: shares.MQTTSessions},
 		Router: router.Options{
-			Log: p.Log, Rights: r, Refused: p.Refused, OrphanedWill: orphanedWills(p), LogBytes: int64(logBytes),
+			Log: p.Log, Rights: r, Refused: p.Refused, OrphanedWill: orphanedWills(p), LoginWill: loginWills(p), LogBytes: int64(logBytes),
 			Upgraded: func() bool { return p.Actors.SharedSettings().Has(settings.ProtectionsReady) },
 			// The router's appends take half as much again as its cache.
 			CacheBytes: shares.MQTTRouter / 3, SubscriptionBytes: shares.MQTTRouter / 2,
@@ -106,9 +121,16 @@ func logTopic(c *config.Config) eventlog.TopicSpec {
 	return eventlog.MQTTLogTopic(c.Hub, time.Duration(c.MQTT.Retention), int64(c.MQTT.RetentionBytes))
 }
 
-func brokerHooks(p *hub.Parts, s *supervisor.Supervisor, keeper *rights.Keeper) *hub.Hooks {
+func brokerHooks(p *hub.Parts, s *supervisor.Supervisor, keeper *rights.Keeper, shared *logins.Store) *hub.Hooks {
 	return &hub.Hooks{
-		Broker: s, Run: keeper.Run, Close: s.Close,
+		Broker: s, Logins: shared, Close: s.Close,
+		Run: func(ctx context.Context) {
+			var rehashing sync.WaitGroup
+			defer rehashing.Wait()
+
+			rehashing.Go(func() { shared.Run(ctx) })
+			keeper.Run(ctx)
+		},
 		Health:    func() []api.Component { return []api.Component{health(s.Problem(), s.Loss(), s.Filler())} },
 		Configure: func(ctx context.Context) error { return configure(ctx, p, s) },
 		Floors:    map[string]hub.Floor{logTopic(p.Config).Name: {Oldest: s.Needed, Raise: s.HeldBack}},

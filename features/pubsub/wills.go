@@ -6,6 +6,8 @@ import (
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/ingest/mapping"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
 )
 
@@ -29,5 +31,23 @@ func orphanedWills(p *hub.Parts) func(context.Context, bus.Principal, string, *b
 		}
 		// The sweep ends before the message is written, and must not cancel it.
 		p.Actors.Publish(context.WithoutCancel(ctx), m, report)
+	}
+}
+
+// loginWills returns the function that passes the will of a shared login's client to the sensor rules.
+func loginWills(p *hub.Parts) func(string, *bus.Message) {
+	return func(generation string, will *bus.Message) {
+		gateway := p.Access.LoginGateway(will.From.Name, generation)
+		if !gateway.Wants() {
+			return
+		}
+
+		mark := ingest.Property{Key: "iothub-MessageType", Value: "Will"}
+		m := mapping.Publication{Topic: will.Topic, Payload: will.Payload, Retain: will.Retain, Properties: []ingest.Property{mark}}
+		gateway.Store([]mapping.Publication{m}, func(err error) {
+			if err != nil {
+				p.Logger.Warn("cannot store a will as the telemetry of its sensor", "client", will.From.String(), "err", err)
+			}
+		})
 	}
 }

@@ -13,16 +13,26 @@ import (
 	"github.com/gemello/gemello/features/sensors/store"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/ingest/mapping"
+	"github.com/gemello/gemello/ingest/mqtt/bus"
 )
 
-// Feature returns the feature.
-func Feature() hub.Feature { return hub.Feature{Name: "sensors", Open: open} }
+// Needs are what the feature takes from the MQTT broker, for the rules of shared logins.
+type Needs struct {
+	MQTT            func() bus.Publisher // returns nil without a broker
+	LoginGeneration func(name string) string
+}
 
-func open(p *hub.Parts) (*hub.Hooks, error) {
+// Feature returns the feature.
+func Feature(needs Needs) hub.Feature {
+	return hub.Feature{Name: "sensors", Open: func(p *hub.Parts) (*hub.Hooks, error) { return open(p, needs) }}
+}
+
+func open(p *hub.Parts, needs Needs) (*hub.Hooks, error) {
 	rules := store.New(p.Actors, mapping.Converter{WrapValues: p.Config.MQTT.WrapValues}, p.Clock.Now, p.Registerer)
+	rules.Logins = needs.LoginGeneration
 	p.Access.Sensors = rules
 	p.Actors.OnIdentityChange(rules.IdentityChanged)
-	directory := sensorapi.Directory{Store: rules, Groups: p.Groups, Identity: p.Actors.Identity}
+	directory := sensorapi.Directory{Store: rules, Groups: p.Groups, Identity: p.Actors.Identity, Broker: needs.MQTT()}
 	p.Actors.SetSensors(directory)
 	var latest atomic.Pointer[[]store.Status]
 	latest.Store(new([]store.Status))
@@ -49,6 +59,6 @@ func health(rules []store.Status) []api.Component {
 	}
 	return []api.Component{{
 		Name: "sensors", State: api.Degraded, Cause: "messages of a gateway do not reach their sensors", Detail: strings.Join(problems[:min(len(problems), 5)], "; also, "),
-		Impact: "These messages are stored as the gateway's own telemetry.", Next: "Run gemello mqtt sensors list.",
+		Impact: "These messages are stored as the gateway's own telemetry, or not at all if they come from a shared login.", Next: "Run gemello mqtt sensors list.",
 	}}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/ingest/mqtt/bus"
 )
 
 // What a device is refused for, beside the errors of its credential. They are parts of
@@ -33,7 +34,8 @@ type unknownNameError struct{ error }
 func (e unknownNameError) Unwrap() error { return e.error }
 
 const unknownNameRemedy = "fix the device ID that the client uses, or create the device with gemello device create ID; " +
-	"to sign in as a user instead, send the secret that gemello user create printed as the password, which needs mqtt.broker"
+	"to sign in as a user instead, send the secret that gemello user create printed as the password, which needs mqtt.broker; " +
+	"for a password that many clients share, create a login with gemello mqtt logins set"
 
 // remedies say what to do about an error. The first that fits counts.
 var remedies = []struct {
@@ -70,6 +72,7 @@ var remedies = []struct {
 	{credential.ErrToken, "configure the device to send a complete SAS token as its password: SharedAccessSignature sr=…&sig=…&se=…"},
 	{credential.ErrCertificate, "give the device a certificate whose common name is its device ID, signed by a CA in tls.device_ca"},
 	{device.ErrDeviceLimit, "the device can retry later; give the node more memory (limits.total_memory or its cgroup limit), or add a node"},
+	{bus.ErrGuessing, "the client can retry in a few seconds; if this continues, find out who at that address is guessing"},
 	{device.ErrBusy, "the device can retry later; if this continues, check gemello status and the throttle section of the configuration"},
 	{context.DeadlineExceeded, "the device can retry; if this continues, check gemello status"},
 }

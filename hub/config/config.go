@@ -114,6 +114,7 @@ type ListenersConfig struct {
 	Admin         string `yaml:"admin" usage:"listen address for the admin API, the console and metrics; it uses TLS unless it is a loopback address"`
 	Metrics       string `yaml:"metrics" usage:"listen address for scrapers and probes; it serves only /metrics, /livez, /readyz and /healthz, over plain HTTP and without authentication"`
 	PlainAnywhere bool   `yaml:"plain_anywhere" usage:"allow unencrypted MQTT (listeners.mqtt) on addresses other than loopback"`
+	AwaitMQTT     bool   `yaml:"await_mqtt" usage:"if another program has the port of listeners.mqtt, start without that port, and take it as soon as it is free"`
 	// Proxies are not for the admin and metrics listeners.
 	Proxies []string `yaml:"proxies" usage:"IP addresses or networks of load balancers; every connection from them must start with a PROXY protocol header"`
 }
@@ -122,7 +123,7 @@ type ListenersConfig struct {
 type MQTTConfig struct {
 	Generic             bool `yaml:"generic" usage:"accept off-the-shelf MQTT devices: a device can sign in over TLS with its ID as the user name and its key as the password, and what it publishes outside Azure's topics is its telemetry"`
 	Broker              bool `yaml:"broker" usage:"pass messages between MQTT clients, as a standard broker does: users can sign in, subscribers get what devices, users and MQTT sinks publish, and rules say who may use which topic; implies mqtt.generic"`
-	PasswordsWithoutTLS bool `yaml:"passwords_without_tls" usage:"accept device keys and user secrets on the unencrypted MQTT port (listeners.mqtt); use this only on a trusted network"`
+	PasswordsWithoutTLS bool `yaml:"passwords_without_tls" usage:"accept device keys, user secrets and the passwords of shared logins on the unencrypted MQTT port (listeners.mqtt); use this only on a trusted network"`
 	WrapValues          bool `yaml:"wrap_values" usage:"store a bare value such as 21.5 or ON from a generic topic as a JSON object whose field is named after the topic; subscribers still get the original bytes"`
 
 	Retention      Duration `yaml:"retention" usage:"how long the MQTT broker keeps messages for subscribers that are offline or slow, at least 1h; retained messages stay until they are replaced"`

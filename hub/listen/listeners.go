@@ -48,6 +48,8 @@ type Listeners struct {
 	Log []net.Listener
 	// Missing are listeners that nobody asked for and that could not be had.
 	Missing []MissingListener
+
+	awaited []*awaited
 }
 
 // Named returns a listener, or nil when it is off.
@@ -102,6 +104,7 @@ type binder struct {
 	// Pools lists the limits of the listeners. It may be nil.
 	Pools                        *share.Registry
 	handshakes, headers, scrapes *share.Pool
+	awaited                      []*awaited
 }
 
 func NewBinder(freePorts bool) *binder {
@@ -146,6 +149,7 @@ func (b *binder) Bind(c *config.Config) (*Listeners, error) {
 		}
 		bound.All = append(bound.All, l)
 	}
+	bound.awaited = b.awaited
 	if len(c.Log.Kafka) == 0 {
 		var err error
 		if bound.Log, err = b.BindLog(c, "log.listen", c.Log.Listen); err != nil {
@@ -193,7 +197,11 @@ func (b *binder) bindOne(c *config.Config, e config.ListenerEntry) (*Listener, e
 	if host == "" {
 		hosts = hostsOf(c, e.Name)
 	}
-	sockets, err := b.bindHosts(hosts, cmp.Or(port, b.Earlier[e.Name]))
+	first := *b
+	if e.Name == "mqtt" && c.Listeners.AwaitMQTT && port != 0 {
+		first.Listen = b.listenOrAwait
+	}
+	sockets, err := first.bindHosts(hosts, cmp.Or(port, b.Earlier[e.Name]))
 	if err != nil && (b.freePorts || port == 0) {
 		sockets, err = b.bindHosts(hosts, 0)
 	}

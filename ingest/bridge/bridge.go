@@ -27,7 +27,7 @@ type Bridge struct {
 	activeNode    string
 	lastRejection string
 	warned        time.Time // when a name collision was last logged
-	origins       mqtttopic.Origins
+	series        mqtttopic.Series
 	colliding     []string // topics whose bare values share a field of one device
 }
 
@@ -71,7 +71,7 @@ func New(o Options) (*Bridge, error) {
 	if err != nil {
 		return nil, fmt.Errorf("bridge %s: cannot register metrics: %w", c.Name, err)
 	}
-	return &Bridge{config: c, metrics: m, state: Connecting, since: time.Now(), origins: mqtttopic.Origins{}}, nil
+	return &Bridge{config: c, metrics: m, state: Connecting, since: time.Now(), series: mqtttopic.Series{Wary: true}}, nil
 }
 
 func (b *Bridge) status() Status {
@@ -126,7 +126,7 @@ func (b *Bridge) noteField(deviceID, field, topic string) {
 	const maxListed = 20
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if other := b.origins.Note(topic, deviceID, field); other != "" && len(b.colliding) < maxListed {
+	if other := b.series.OtherTopic(0, deviceID, field, &mqtttopic.Sighting{Topic: topic}); other != "" && len(b.colliding) < maxListed {
 		b.colliding = append(b.colliding, other, topic)
 		slices.Sort(b.colliding)
 		b.colliding = slices.Compact(b.colliding)

@@ -42,12 +42,16 @@ func (c *client311) open(ctx context.Context, options *mqtt.ClientOptions) error
 	if err != nil {
 		return err
 	}
+	return c.openWith(ctx, options, string(password))
+}
+
+func (c *client311) openWith(ctx context.Context, options *mqtt.ClientOptions, password string) error {
 	conn, err := c.config.dial(ctx)
 	if err != nil {
 		return err
 	}
 	options.AddBroker("tcp://" + c.config.address).SetProtocolVersion(protocolLevel311).SetClientID(c.clientID).
-		SetUsername(c.config.User).SetPassword(string(password)).
+		SetUsername(c.config.User).SetPassword(password).
 		SetAutoReconnect(false).SetKeepAlive(keepAlive).SetConnectTimeout(dialTimeout).
 		SetCustomOpenConnectionFn(func(*url.URL, mqtt.ClientOptions) (net.Conn, error) {
 			return truncating(conn, c.config.maxPacket()), nil

@@ -18,5 +18,12 @@ func (c *conn) withBridgeOptions(s bus.Subscription) bus.Subscription {
 	if c.bridge {
 		s.NoLocal, s.RetainAsPublished = !strings.HasPrefix(s.Filter, "$share/"), true
 	}
+
+	// A bridge subscribes at every connect. Its broker would publish the hub's retained messages again,
+	// after the newer ones that it has got meanwhile.
+	const onlyIfNew = 1
+	if c.replay != nil { // also set for a bridge that only its will gives away
+		s.RetainHandling = max(s.RetainHandling, onlyIfNew)
+	}
 	return s
 }

@@ -58,6 +58,9 @@ func (h *charged) lower(n int) {
 }
 
 func (c *conn) holder() share.Holder {
+	if c.isLogin() {
+		return share.User(c.clientID) // which has the kind, so a user of that name has another share
+	}
 	if c.isUser() {
 		return share.User(c.member.user)
 	}

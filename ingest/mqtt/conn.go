@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/mqtt/poller"
+	"github.com/gemello/gemello/ingest/mqtt/replay"
 	"github.com/gemello/gemello/internal/loglimit"
 )
 
@@ -32,7 +33,8 @@ type conn struct {
 	expires          int64         // Unix nanoseconds, 0 never
 	window           int           // how many commands the client takes before it has acknowledged one
 	will             *ingest.Message
-	java             bool // the client is the SDK for Java
+	replay           *replay.Filter // nil unless the client is a bridge
+	java             bool           // the client is the SDK for Java
 	shard            int
 	index            int           // in shard, or -1 after its removal; guarded by the shard's lock
 	due              time.Duration // server clock of its next check; guarded by the shard's lock

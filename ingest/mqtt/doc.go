@@ -14,6 +14,7 @@
 // (user.go). The server speaks the protocol, and a bus.Broker decides who gets which message and keeps
 // the subscriptions. member.go says when a connection joins the broker, forward.go and gather.go take
 // messages to the broker, and deliver.go takes them to subscribers. Azure's topics never reach the broker.
+// With Options.Logins, many clients can also share one password, or need none (login.go).
 //
 // With Options.Registrar, a client whose user name is SCOPE/registrations/ID/… registers with the
 // provisioning service (azure-iot-wire 10.2). Its connection is not a session. See applicant.go.

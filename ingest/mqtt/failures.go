@@ -4,6 +4,8 @@ import (
 	"net/netip"
 	"sync"
 	"time"
+
+	"github.com/gemello/gemello/ingest"
 )
 
 // failureAddresses bounds the table; when it is full and nothing in it is old,
@@ -31,17 +33,9 @@ func newFailures(allowed int, delay time.Duration) *failures {
 }
 
 // add counts a failure of the address and returns how long to wait with the
-// answer. IPv6 counts by /64, which is what one customer has.
+// answer.
 func (f *failures) add(a netip.Addr, now time.Duration) time.Duration {
-	a = a.Unmap()
-	bits := a.BitLen()
-	if a.Is6() {
-		bits = 64
-	}
-	key, err := a.Prefix(bits)
-	if err != nil {
-		return 0
-	}
+	key := ingest.Neighborhood(a)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	e, ok := f.m[key]

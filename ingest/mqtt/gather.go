@@ -14,7 +14,7 @@ import (
 // anything else.
 //
 // Each message of a device is telemetry, and may also be shared with subscribers. Each message of a
-// user is only shared.
+// user is only shared. So is each message of a shared login, but its sensor rules also get to see them.
 type gathered struct {
 	telemetry []ingest.Message
 	// shared points into the read buffer, so the reader submits before it moves or returns that buffer.
@@ -51,10 +51,17 @@ func (c *conn) reserve(p publication) (*gathered, error) {
 			c.gathered = &gathered{}
 		}
 		c.gathered.first, c.gathered.start = seq, c.s.now()
-		link, ok := c.link.(gatewayLink)
-		c.gathered.mapped = ok && link.HasSensors()
+		c.gathered.mapped = c.hasSensors()
 	}
 	return c.gathered, nil
+}
+
+// hasSensors reports whether sensor rules apply to the client's messages.
+func (c *conn) hasSensors() bool {
+	if link, ok := c.link.(gatewayLink); ok {
+		return link.HasSensors()
+	}
+	return c.isLogin() && c.member.gateway.Wants()
 }
 
 // share adds a user's message, or adds the latest telemetry in the form that subscribers get.
@@ -74,9 +81,12 @@ func (c *conn) submit() {
 		return
 	}
 	c.gathered = nil
-	if len(g.telemetry) == 0 {
+	switch {
+	case len(g.telemetry) == 0 && g.mapped:
+		c.submitForSensors(g)
+	case len(g.telemetry) == 0:
 		c.publishShared(g.shared, c.completer(g.first, len(g.shared), false))
-	} else {
+	default:
 		done := c.completer(g.first, len(g.telemetry), len(g.shared) > 0)
 		if !c.submitTogether(g, done) {
 			c.submitEach(g)

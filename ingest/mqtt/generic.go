@@ -80,6 +80,9 @@ func (c *conn) publishOther(kind topicKind, p publication) error {
 	if size := len(shared.Payload) + len(shared.Properties); !c.s.maxMessage.Allows(size) {
 		return c.dropOversized(errMessageSize, p, size)
 	}
+	if c.replay != nil && ok && c.isRepeat(shared, p) {
+		return c.shareAlone(shared, p, codeSuccess)
+	}
 	size += len(msg.Body)
 	if size > ingest.MaxMessage {
 		if !ok {

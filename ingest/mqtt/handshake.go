@@ -110,20 +110,28 @@ func (s *Server) admit(ctx context.Context, c *conn, first io.Reader, budget *co
 	if err == nil && users.LooksLikeSecret(msg.password) {
 		return s.admitUser(ctx, c, &msg, budget, confidential)
 	}
-	var cred ingest.Credentials
-	if err == nil {
-		if msg.broker {
-			msg.nameByCertificate(state.PeerCertificates)
-		}
-		cred, err = msg.identify(s.generic, confidential)
-	}
 	if err != nil {
 		c.clientID = visible(msg.client())
 		return err
 	}
-	c.clientID = msg.client()
-	cred.Protocol, cred.PeerCertificates, cred.Remote = protocol, state.PeerCertificates, ingest.AddrPort(c.nc.RemoteAddr())
-	return s.admitDevice(ctx, c, &msg, budget, cred)
+
+	asDevice := func() error {
+		if msg.broker {
+			msg.nameByCertificate(state.PeerCertificates)
+		}
+		cred, err := msg.identify(s.generic, confidential)
+		if err != nil {
+			c.clientID = visible(msg.client())
+			return err
+		}
+		c.clientID = msg.client()
+		cred.Protocol, cred.PeerCertificates, cred.Remote = protocol, state.PeerCertificates, ingest.AddrPort(c.nc.RemoteAddr())
+		return s.admitDevice(ctx, c, &msg, budget, cred)
+	}
+	if s.logins == nil {
+		return asDevice()
+	}
+	return s.admitPlain(ctx, c, &msg, budget, confidential, len(state.PeerCertificates) > 0, asDevice)
 }
 
 // admitDevice finishes the handshake of a device or module. It returns the errors of admit.
@@ -189,6 +197,7 @@ func (s *Server) register(c *conn, msg *connect, present bool) error {
 	now := s.now()
 	c.lastSeen.Store(int64(now))
 	c.busy.Store(true)
+	c.expectReplay(msg)
 	if !s.add(c) {
 		c.abandon(ingest.ReasonShutdown)
 		return refuseOther

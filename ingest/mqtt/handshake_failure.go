@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/ingest/mqtt/bus"
 	"github.com/gemello/gemello/internal/connlimit"
 	"github.com/gemello/gemello/internal/share"
 )
@@ -49,6 +50,13 @@ func (s *Server) deny(c *conn, from share.Holder, no *refusal, after time.Durati
 			return
 		}
 	}
+
+	// MQTT.js, and so Zigbee2MQTT, gives up after any refusal, but reconnects after a closed connection.
+	ofLogin := strings.HasPrefix(c.clientID, bus.Login.String()+" ") // no device ID has a space
+	if ofLogin && no.v3 == connUnavailable {
+		return
+	}
+
 	c.nc.SetDeadline(time.Now().Add(denyTime))
 	if _, err := c.nc.Write(appendRefusal(nil, c.level, no)); err != nil {
 		return

@@ -19,10 +19,11 @@ import (
 // whose CONNECT sets limits that the member must remember.
 type member struct {
 	// Set by the handshake.
-	user           string // empty for a device
-	clientID       string // of a user
-	generic        bool   // a device has signed in without Azure's user name
-	receiveMaximum int    // of the client; 0 if it names none
+	user           string      // or the name of a shared login; empty for a device
+	gateway        bus.Gateway // nil unless the client uses a shared login
+	clientID       string      // of a user
+	generic        bool        // a device has signed in without Azure's user name
+	receiveMaximum int         // of the client; 0 if it names none
 
 	// session is nil until the connection joins. The reader sets it under conn.mu.
 	session bus.Session
@@ -52,7 +53,10 @@ func newMember(msg *connect) *member {
 	}
 }
 
+// isUser reports whether the client is a user or uses a shared login.
 func (c *conn) isUser() bool { return c.member != nil && c.member.user != "" }
+
+func (c *conn) isLogin() bool { return c.member != nil && c.member.gateway != nil }
 
 // brokerSession returns the connection's session in the broker, or nil. The caller must be the reader,
 // or hold conn.mu.
@@ -63,8 +67,11 @@ func (c *conn) brokerSession() bus.Session {
 	return c.member.session
 }
 
-// principal returns the user or device that has signed in.
+// principal returns the user, shared login or device that has signed in.
 func (c *conn) principal() bus.Principal {
+	if c.isLogin() {
+		return bus.Principal{Kind: bus.Login, Name: c.member.user}
+	}
 	if c.isUser() {
 		return bus.Principal{Kind: bus.User, Name: c.member.user}
 	}

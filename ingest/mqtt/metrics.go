@@ -15,6 +15,7 @@ type metrics struct {
 	refused     *prometheus.CounterVec
 	received    [3]prometheus.Counter // by QoS
 	bytes       prometheus.Counter
+	repeats     prometheus.Counter
 	ack         prometheus.Histogram
 	twin        *prometheus.CounterVec
 	desired     *prometheus.CounterVec
@@ -45,6 +46,7 @@ func newMetrics(r prometheus.Registerer) *metrics {
 		refused:     vec("refused_total", "MQTT packets and messages that were rejected, by reason.", "reason"),
 		received:    [3]prometheus.Counter{received.WithLabelValues("0"), received.WithLabelValues("1"), received.WithLabelValues("2")},
 		bytes:       counter("received_bytes_total", "Bytes of telemetry message bodies received over MQTT."),
+		repeats:     counter("bridge_repeats_total", "Retained messages that a bridge repeated just after connecting. They reached subscribers, but were not stored as telemetry again."),
 		ack: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Name:    "gemello_mqtt_publish_ack_seconds",
 			Help:    "Time from receiving an MQTT message until the log confirms that the message is stored.",
@@ -60,7 +62,7 @@ func newMetrics(r prometheus.Registerer) *metrics {
 	}
 	if r != nil {
 		r.MustRegister(m.connections, m.applicants, m.handshakes, m.connects, m.disconnects, m.refused, received,
-			m.bytes, m.ack, m.twin, m.desired, m.methods, m.takeovers, m.flapping, m.evicted, m.delayed)
+			m.bytes, m.repeats, m.ack, m.twin, m.desired, m.methods, m.takeovers, m.flapping, m.evicted, m.delayed)
 	}
 	return m
 }

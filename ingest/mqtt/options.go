@@ -36,6 +36,10 @@ type Options struct {
 	// AcceptsUser, if not nil, reports whether a user may connect from an address. Call
 	// Server.RecheckUsers when its answers change.
 	AcceptsUser func(netip.Addr) bool
+	// Logins, if not nil, signs in the clients of shared logins. It must be nil without a broker.
+	Logins bus.Logins
+	// AcceptsLogin is AcceptsUser for the clients of shared logins.
+	AcceptsLogin func(netip.Addr) bool
 	// PasswordsWithoutTLS accepts keys and secrets on unencrypted connections.
 	PasswordsWithoutTLS bool
 	// WrapValues stores a bare value from a generic topic as a JSON object.

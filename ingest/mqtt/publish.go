@@ -190,6 +190,9 @@ func (c *conn) push(e entry) (uint64, error) {
 // leave in the order of the messages [MQTT-4.6.0-2].
 func (c *conn) complete(first uint64, n int, err error) {
 	now := c.s.now()
+	if c.replay != nil {
+		c.replay.Worked(now)
+	}
 	var refused *violation
 	c.mu.Lock()
 	for i := range uint64(n) {

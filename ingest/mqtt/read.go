@@ -71,6 +71,10 @@ func (c *conn) serve() *violation {
 
 // consume handles all packets that are complete and makes room for more.
 func (c *conn) consume() error {
+	if c.replay != nil && c.w > 0 {
+		c.replay.Arrived(c.s.now())
+		defer func() { c.replay.Worked(c.s.now()) }()
+	}
 	defer c.submit()
 	full := c.w == len(c.buf)
 	for c.r < c.w {

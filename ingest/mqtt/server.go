@@ -40,6 +40,8 @@ type Server struct {
 
 	broker         bus.Broker            // nil: clients cannot publish to each other
 	acceptsUser    func(netip.Addr) bool // nil accepts all addresses
+	logins         bus.Logins            // may be nil
+	acceptsLogin   func(netip.Addr) bool // nil accepts all addresses
 	maxMessage     bus.Limit
 	plainPasswords bool
 	wrapValues     bool
@@ -98,6 +100,8 @@ func New(o Options) *Server {
 		maxMessage:       o.MaxMessage,
 		buffers:          bufferPool{pool: newBufferPool(o.Pools, o.Limits.BufferBytes)},
 		acceptsUser:      o.AcceptsUser,
+		logins:           o.Logins,
+		acceptsLogin:     o.AcceptsLogin,
 		plainPasswords:   o.PasswordsWithoutTLS,
 		wrapValues:       o.WrapValues,
 		metrics:          newMetrics(o.Registerer),

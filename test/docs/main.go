@@ -44,6 +44,7 @@ var pages = []string{
 	"docs/guides/bridge-a-broker.md",
 	"docs/guides/off-the-shelf-devices.md",
 	"docs/guides/sensors.md",
+	"docs/guides/move-from-mosquitto.md",
 	"docs/guides/updates.md",
 	"docs/operate/device-groups.md",
 	"docs/guides/certificates.md",

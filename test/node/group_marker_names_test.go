@@ -52,6 +52,7 @@ func namedThings(site, text string) []namedThing {
 		put("/enrollment-groups/again", enrollment),
 		put("/updates/again/1?fileName=TEXT.swu", "TEXT"),
 		put("/types/again", `{"description":"TEXT","devices":"tags.site = 'SITE'","fields":[{"name":"level","type":"number"}]}`),
+		put("/mqtt/logins/again", `{"password":"TEXT"}`),
 		put("/mqtt/sensors/again", `{"via":"in-1","template":"TEXT/sensors/{deviceId}"}`),
 		put("/indexes/tags.site", ""),
 		put("/policies/again", `{"permissions":["RegistryRead"]}`),

@@ -8,6 +8,7 @@ import (
 	"encoding/pem"
 	"fmt"
 	"net/http"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -17,6 +18,9 @@ import (
 
 // marker is in the IDs, twins, messages and alarms of all devices outside the group.
 const marker = "zqx"
+
+// pemCertificate matches the Base64 of a certificate, whose random letters can spell the marker.
+var pemCertificate = regexp.MustCompile(`-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----`)
 
 const (
 	insider   = "in-1"
@@ -165,6 +169,7 @@ func (r *markerRig) wantNoMarker(role, request, answer string) {
 			break
 		}
 	}
+	answer = pemCertificate.ReplaceAllString(answer, "")
 	if i := strings.Index(answer, marker); i >= 0 {
 		r.T.Errorf("%s: %s shows another device: …%.300q", role, request, answer[max(0, i-150):])
 	}

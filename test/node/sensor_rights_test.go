@@ -26,6 +26,7 @@ func TestALimitedOperatorReachesOnlyTheGroupsSensors(t *testing.T) {
 	r.want(403, "PUT /mqtt/sensors/zigbee "+rule)
 	admin(200, "PUT", "/mqtt/sensors/zigbee", rule, "may create none")
 	admin(200, "PUT", "/mqtt/sensors/zz", rule, "the rule zigbee comes first")
+	admin(200, "PUT", "/mqtt/sensors/zigbee", rule, "takes topics of the rule zz")
 	r.Must("DELETE", "/mqtt/sensors/zz", "")
 	admin(404, "GET", "/mqtt/sensors/zz", "", "does not exist")
 	assign("Hall way", "milan-2")

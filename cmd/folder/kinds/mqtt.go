@@ -19,13 +19,13 @@ import (
 func mqttRuleKind() folder.Kind {
 	return folder.Kind{
 		Kind: resource.MQTTRule, Dir: "mqtt", Code: []string{"devices"},
-		StandIns: map[string]string{"device": folder.StandIn, "user": folder.StandIn, "publish": folder.StandIn, "subscribe": folder.StandIn},
+		StandIns: map[string]string{"device": folder.StandIn, "user": folder.StandIn, "login": folder.StandIn, "publish": folder.StandIn, "subscribe": folder.StandIn},
 		Load:     loadFlat(rights.File{}, mqttRuleItem), Delete: folder.DeleteBelow("/mqtt/rules/"),
 	}
 }
 
 func mqttRuleItem(f *folder.File, d *rights.File) (*folder.Item, error) {
-	r := &rules.Rule{Subject: rules.Subject{Device: d.Device, Devices: d.Devices, User: d.User}, Publish: d.Publish, Subscribe: d.Subscribe}
+	r := &rules.Rule{Subject: rules.Subject{Device: d.Device, Devices: d.Devices, User: d.User, Login: d.Login}, Publish: d.Publish, Subscribe: d.Subscribe}
 	err := r.Normalize()
 	described := rights.Describe(r.ID(), r)
 	if strings.Contains(described.YAML, folder.StandIn) { // two rules may differ only in their variables
@@ -62,8 +62,8 @@ func loadSensorRule(f *folder.File) (*folder.Item, error) {
 		*tags = yaml.Node{Kind: yaml.ScalarNode, Tag: "!!null", Line: tags.Line}
 	}
 	return loadFlat(store.Rule{Tags: own.Tags}, func(_ *folder.File, r *store.Rule) (*folder.Item, error) {
-		if device.ValidID(r.Via) != nil {
-			return nil, errors.New("via must be the device ID of the gateway")
+		if device.ValidID(r.Via) != nil && !store.IsLogin(r.Via) {
+			return nil, errors.New("via must be the device ID of the gateway, or login/NAME for a shared login")
 		}
 		return sentItem(r.Describe(), http.MethodPut, "/mqtt/sensors/"+r.Name, r), r.Check()
 	})(f)

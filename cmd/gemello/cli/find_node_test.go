@@ -28,6 +28,7 @@ var changingCommands = []string{
 	"pipeline apply", "pipeline delete", "pipeline repair", "pipeline resume", "pipeline upgrade", "pipeline reference set", "policy create", "policy delete", "policy rotate", "policy update",
 	"route apply", "route delete", "route fallback", "route system-events", "route twin-activity", "simulate",
 	"sink apply", "sink delete", "sink pause", "sink resume", "sink retry", "sink test", "topic create", "topic delete", "topic set", "twin patch",
+	"mqtt copy", "mqtt logins delete", "mqtt logins import", "mqtt logins set", "mqtt sensors preset",
 	"mqtt clear", "mqtt disconnect", "mqtt publish",
 	"mqtt allow", "mqtt revoke", "mqtt sensors apply", "mqtt sensors assign", "mqtt sensors delete", "mqtt sensors unassign",
 	"device set", "device withdraw", "history delete", "history import", "history imports undo", "sql cancel", "type apply", "type delete", "type reread",

@@ -25,7 +25,7 @@ func (s *nodeSummary) printBridges(b *strings.Builder) {
 			fmt.Fprintf(b, "    last rejection: %s\n", config.OneLine(bridge.LastRejection))
 		}
 		if len(bridge.CollidingTopics) > 0 {
-			fmt.Fprintf(b, "    warning: wrap_values gives different topics the same field: %.300q; set distinct_fields: true for the bridge; if that is not enough, give each topic its own driver in a device type\n", bridge.CollidingTopics)
+			fmt.Fprintf(b, "    topics that share a field: %.300q; the latest values have each topic, and distinct_fields: true may give each its own field\n", bridge.CollidingTopics)
 		}
 		if len(bridge.Draining) > 0 {
 			fmt.Fprintf(b, "    draining old sessions: %s\n", config.OneLine(strings.Join(bridge.Draining, ", ")))

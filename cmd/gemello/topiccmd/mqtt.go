@@ -9,5 +9,6 @@ import (
 func NewMQTTCmd(a *cli.App) *cobra.Command {
 	return cli.CommandGroup("mqtt", "Manage the MQTT broker's clients, topics and rules",
 		newMQTTStatusCmd(a), newMQTTClientsCmd(a), newMQTTDisconnectCmd(a), newMQTTTopicsCmd(a), newMQTTPublishCmd(a), newMQTTClearCmd(a),
-		newMQTTAllowCmd(a), newMQTTRulesCmd(a), newMQTTRevokeCmd(a), newMQTTCheckCmd(a), newMQTTSensorsCmd(a))
+		newMQTTAllowCmd(a), newMQTTRulesCmd(a), newMQTTRevokeCmd(a), newMQTTCheckCmd(a), newMQTTSensorsCmd(a),
+		newMQTTLoginsCmd(a), newMQTTCopyCmd(a))
 }

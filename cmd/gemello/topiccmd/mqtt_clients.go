@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/features/pubsub/pubsubapi"
+	"github.com/gemello/gemello/features/pubsub/rules"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/internal/printable"
@@ -63,6 +64,7 @@ func newMQTTClientsCmd(a *cli.App) *cobra.Command {
 	f := cli.AddAdminFlags(a, cmd)
 	device := cmd.Flags().String("device", "", "list only this device")
 	user := cmd.Flags().String("user", "", "list only the clients of this user")
+	login := cmd.Flags().String("login", "", "list only the clients of this shared login")
 	state := cmd.Flags().String("state", "", "list only the clients that are connected or offline")
 	limit := cmd.Flags().Int("limit", 0, "maximum number of clients to list (default: no limit)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -73,13 +75,15 @@ func newMQTTClientsCmd(a *cli.App) *cobra.Command {
 			return config.Usagef("mqtt clients: invalid value %s for --state; use connected or offline", config.QuoteValue(*state))
 		case *device != "" && *user != "":
 			return config.Usagef("mqtt clients: --device and --user cannot be used together")
+		case *login != "" && *device+*user != "":
+			return config.Usagef("mqtt clients: --login cannot be used with --device or --user")
 		}
-		q := url.Values{"search": {strings.Join(args, "")}, "device": {*device}, "user": {*user}, "state": {*state}}
+		q := url.Values{"search": {strings.Join(args, "")}, "device": {*device}, "user": {*user}, "login": {*login}, "state": {*state}}
 		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
 			n, err := listMQTTClients(ctx, f, c, q, *limit)
 			switch {
 			case err != nil || n > 0 || f.JSON:
-			case len(args) > 0 || *device+*user+*state != "":
+			case len(args) > 0 || *device+*user+*login+*state != "":
 				fmt.Fprintln(a.Stderr, "no clients match")
 			default:
 				fmt.Fprintln(a.Stderr, "the broker has no clients; gemello refusals shows the clients that could not sign in")
@@ -157,16 +161,18 @@ func newMQTTDisconnectCmd(a *cli.App) *cobra.Command {
 	f := cli.AddAdminFlags(a, cmd)
 	device := cmd.Flags().String("device", "", "ID of the device")
 	user := cmd.Flags().String("user", "", "name of the user")
-	clientID := cmd.Flags().String("client-id", "", "client ID of the user's session")
+	login := cmd.Flags().String("login", "", "name of the shared login")
+	clientID := cmd.Flags().String("client-id", "", "client ID of the session of the user or login")
 	cmd.RunE = func(*cobra.Command, []string) error {
-		if (*device == "") == (*user == "") || (*user == "") != (*clientID == "") {
-			return config.Usagef("mqtt disconnect: give either --device, or --user with --client-id; gemello mqtt clients lists them")
+		who := rules.Subject{Device: *device, User: *user, Login: *login}
+		if !who.IsOne() || (*device == "") == (*clientID == "") {
+			return config.Usagef("mqtt disconnect: give either --device, or --user with --client-id, or --login with --client-id; gemello mqtt clients lists them")
 		}
 		name := "the session of device " + *device
-		if *user != "" {
-			name = fmt.Sprintf("the session %s of user %s", *clientID, *user)
+		if *device == "" {
+			name = fmt.Sprintf("the session %s of %s", *clientID, who)
 		}
-		return f.DeleteNamedWith("/mqtt/clients", url.Values{"device": {*device}, "user": {*user}, "clientId": {*clientID}}, name)
+		return f.DeleteNamedWith("/mqtt/clients", url.Values{"device": {*device}, "user": {*user}, "login": {*login}, "clientId": {*clientID}}, name)
 	}
 	return cmd
 }

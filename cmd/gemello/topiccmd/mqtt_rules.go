@@ -20,10 +20,11 @@ import (
 
 const mqttRulesPath = "/mqtt/rules"
 
-// addMQTTClientFlags adds the flags that name one device or user.
+// addMQTTClientFlags adds the flags that name one device, user or shared login.
 func addMQTTClientFlags(cmd *cobra.Command, s *rules.Subject) {
 	cmd.Flags().StringVar(&s.Device, "device", "", "ID of a device, or ID/MODULE for a module")
 	cmd.Flags().StringVar(&s.User, "user", "", "name of a user")
+	cmd.Flags().StringVar(&s.Login, "login", "", "name of a shared login")
 }
 
 // addMQTTSubjectFlags adds the flags that say whom a rule applies to.
@@ -34,12 +35,13 @@ func addMQTTSubjectFlags(cmd *cobra.Command, s *rules.Subject) {
 
 func newMQTTAllowCmd(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "allow", Short: "Let devices or a user publish or subscribe to MQTT topics", Args: cobra.NoArgs,
-		Long: "Add a rule that gives MQTT topics to one device, to the devices that match a condition, or to one user. " +
+		Use: "allow", Short: "Let devices, a user or a shared login publish or subscribe to MQTT topics", Args: cobra.NoArgs,
+		Long: "Add a rule that gives MQTT topics to one device, to the devices that match a condition, to one user, or to a shared login. " +
 			"In a topic filter, the level {id} stands for the ID of the device. The rule reaches open connections within 5 seconds.\n\n" +
 			"Without a rule, a device may use " + strings.Join(rules.Defaults(), ", ") + ". Admins and operators may use all topics. " +
-			"A viewer needs a rule to publish, and a viewer who is limited to topics also needs a rule to subscribe.\n\n" +
-			"The device or user must exist. If you delete it and create it again, run this command again.",
+			"A viewer needs a rule to publish, and a viewer who is limited to topics also needs a rule to subscribe. " +
+			"A shared login may use all topics until it has a rule, and then only the topics of its rules.\n\n" +
+			"The device, user or login must exist. If you delete it and create it again, run this command again.",
 		Example: "gemello mqtt allow --device z2m --publish 'zigbee2mqtt/#' \\\n  --subscribe 'zigbee2mqtt/#'\n" +
 			"gemello mqtt allow --devices \"tags.kind = 'lamp'\" --subscribe 'lights/{id}/#'\n" +
 			"gemello mqtt allow --user node-red --publish 'cmnd/#'",
@@ -52,7 +54,7 @@ func newMQTTAllowCmd(a *cli.App) *cobra.Command {
 	cmd.Flags().StringArrayVar(&r.Subscribe, "subscribe", nil, "filter of the topics to receive; repeat the flag for several filters")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if r.Subject == (rules.Subject{}) || len(r.Publish)+len(r.Subscribe) == 0 {
-			return config.Usagef("%s: specify one of --device, --devices and --user, and at least one of --publish and --subscribe", cli.CommandName(cmd))
+			return config.Usagef("%s: specify one of --device, --devices, --user and --login, and at least one of --publish and --subscribe", cli.CommandName(cmd))
 		}
 		if err := r.Normalize(); err != nil {
 			return config.Usagef("%s: %v", cli.CommandName(cmd), err)
@@ -117,8 +119,9 @@ func newMQTTRulesCmd(a *cli.App) *cobra.Command {
 func newMQTTRevokeCmd(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "revoke [ID...]", Short: "Delete rules for MQTT topics", Args: cobra.ArbitraryArgs,
-		Long: "Delete the rules with the given IDs, or all rules that were added with the same --device, --devices or --user. " +
-			"Open connections lose the rights within 5 seconds. The default topics of a device cannot be revoked.",
+		Long: "Delete the rules with the given IDs, or all rules that were added with the same --device, --devices, --user or --login. " +
+			"Open connections lose the rights within 5 seconds. The default topics of a device cannot be revoked. " +
+			"A shared login that loses its last rule may use all topics again.",
 		Example: "gemello mqtt revoke 5c1f0e7a92\ngemello mqtt revoke --user node-red",
 	}
 	f := cli.AddAdminFlags(a, cmd)
@@ -129,7 +132,7 @@ func newMQTTRevokeCmd(a *cli.App) *cobra.Command {
 		subject.Devices = strings.TrimSpace(subject.Devices)
 		bySubject := subject != rules.Subject{}
 		if bySubject == (len(ids) > 0) || slices.Contains(ids, "") {
-			return config.Usagef("%s: specify either IDs from 'gemello mqtt rules', or one of --device, --devices and --user", cli.CommandName(cmd))
+			return config.Usagef("%s: specify either IDs from 'gemello mqtt rules', or one of --device, --devices, --user and --login", cli.CommandName(cmd))
 		}
 		if err := subject.Check(); bySubject && err != nil {
 			return config.Usagef("%s: %v", cli.CommandName(cmd), err)
@@ -187,10 +190,10 @@ func newMQTTCheckCmd(a *cli.App) *cobra.Command {
 	var s rules.Subject
 	addMQTTClientFlags(cmd, &s)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if (s.Device == "") == (s.User == "") {
-			return config.Usagef("%s: specify either --device or --user", cli.CommandName(cmd))
+		if !s.IsOne() {
+			return config.Usagef("%s: specify either --device or --user or --login", cli.CommandName(cmd))
 		}
-		q := url.Values{"topic": args, "device": {s.Device}, "user": {s.User}}
+		q := url.Values{"topic": args, "device": {s.Device}, "user": {s.User}, "login": {s.Login}}
 
 		var out rightsapi.Rights
 		call := cli.Call{Method: http.MethodGet, Path: "/mqtt/rights", Query: q, Into: &out, JSON: &out}

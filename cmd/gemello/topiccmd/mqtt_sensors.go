@@ -32,7 +32,7 @@ func newMQTTSensorsCmd(a *cli.App) *cobra.Command {
 		cmd.RunE = func(_ *cobra.Command, args []string) error { return run(f, args) }
 		return cmd
 	}
-	return cli.CommandGroup("sensors", "Turn the sensors behind one MQTT connection into devices", newSensorsApplyCmd(a),
+	return cli.CommandGroup("sensors", "Turn the sensors behind one MQTT connection into devices", newSensorsApplyCmd(a), newSensorsPresetCmd(a),
 		sub(listSensorRules, &cobra.Command{Use: "list", Short: "List the sensor rules and their problems",
 			Args: cobra.NoArgs, Example: "gemello mqtt sensors list", Annotations: cli.ReadOnly()}),
 		sub(showSensorRule, &cobra.Command{Use: "show RULE", Short: "Show a rule, what became of its messages, and its sensors",
@@ -56,11 +56,11 @@ func newSensorsApplyCmd(a *cli.App) *cobra.Command {
 	f, fs := cli.AddAdminFlags(a, cmd), cmd.Flags()
 	f.AddDryRun()
 	r := store.Rule{Tags: map[string]any{}}
-	fs.StringVar(&r.Via, "via", "", "device ID of the gateway")
+	fs.StringVar(&r.Via, "via", "", viaUsage)
 	fs.StringVar(&r.Template, "template", "", "topic filter, with {deviceId} at the level that names the sensor")
 	fs.StringArrayVar(&r.Ignore, "ignore", nil, "filter of topics that stay the gateway's own; repeat the flag for several filters")
 	fs.StringArrayVar((*[]string)(&r.NameFrom), "name-from", nil, "member of the payload, {placeholder} of the template, or {key} that names the sensor; repeat the flag for a name of several parts")
-	fs.StringVar(&r.Each, "each", "", "array in the payload whose elements have the member of --name-from")
+	fs.StringVar(&r.Each, "each", "", "array in the payload whose elements have the member of --name-from, or object whose keys are {key}")
 	fs.StringVar(&r.Prefix, "prefix", "", "text that comes before the sensor's name in the ID of a new device")
 	fs.IntVar(&r.Create, "create", 0, "maximum number of devices that the rule may create")
 	tags := fs.StringArray("tag", nil, "tag of new devices, as NAME=TEXT; repeat the flag for several tags")

@@ -143,7 +143,7 @@ export async function open(page, place, signal) {
     const { sensor, rules } = ctx.roles;
     return [
       (!sensor || sensor.connects || t.status === 'disabled') && presence(t),
-      sensor && h('span', {}, `Sensor “${sensor.name}” behind `, sensor.via ? h('a', { href: href('devices', sensor.via) }, sensor.via) : 'a gateway'),
+      sensor && h('span', {}, `Sensor “${sensor.name}” behind `, sensor.via && !sensor.via.startsWith('login/') ? h('a', { href: href('devices', sensor.via) }, sensor.via) : sensor.via || 'a gateway'),
       rules && h('span', {}, 'Sensor rules: ', may('list_sensor_rules') ? h('a', { href: href('mqtt', 'sensors') }, rules.join(', ')) : rules.join(', ')),
       h('span', {}, online ? story.connected && `for ${seconds(Math.max(1000, now() - ms(story.connected)))}` : isFinite(active) ? `Last activity ${when(active, now())}` : sensor ? 'No message yet' : 'Never connected'),
       outOfSync > 0 && badge('warn', `${counted(outOfSync, 'property', 'properties')} out of sync`),

@@ -12,6 +12,9 @@ import { repeat } from './shared-repeat.js';
 /** @typedef {import('../api').MQTTClient} Client */
 
 const PAGE_SIZE = 50;
+/** @param {{ kind: string, name: string }} c */
+const isOwn = (c) => c.kind === 'user' && c.name === user.actor;
+
 /** A row lists this many subscriptions until the user opens it. */
 const FEW = 4;
 /** @type {Record<string, string>} */
@@ -59,7 +62,7 @@ export function clientsSection(ctx) {
 
   /** @param {Client} c */
   async function remove({ kind, name, clientId = '' }) {
-    const own = kind === 'user' ? ['--client-id', clientId] : [];
+    const own = kind === 'device' ? [] : ['--client-id', clientId];
     const sure = await confirm({
       title: `Delete the session of ${kind} ${name}${clientId && ` (${clientId})`}?`,
       words:
@@ -78,7 +81,7 @@ export function clientsSection(ctx) {
 
   /** @param {Client} c */
   const mayRemove = (c) =>
-    may('delete_mqtt_client') && (c.kind === 'device' || user.admin || c.name === user.actor);
+    may('delete_mqtt_client') && (c.kind === 'device' || user.admin || isOwn(c));
 
   /** @param {Client} c */
   const row = (c) =>

@@ -10,13 +10,14 @@ import { formField } from './shared-field.js';
 import { repeat } from './shared-repeat.js';
 
 /** @typedef {import('../api').MQTTRule} Rule */
-/** @typedef {{ kind: 'device' | 'devices' | 'user', who: string, publish: string, subscribe: string }} Draft */
+/** @typedef {{ kind: 'device' | 'devices' | 'user' | 'login', who: string, publish: string, subscribe: string }} Draft */
 
 /** The label, the hint and an example for each kind of client that a rule can name. */
 const kinds = {
   device: ['Device ID', 'For a module, enter DEVICE/MODULE.', 'z2m'],
   devices: ['Condition', 'Use tags and deviceId, or * for all devices.', "tags.kind = 'lamp'"],
   user: ['User name', 'Operators and admins need no rule.', 'node-red'],
+  login: ['Shared login', 'The login then has only the topics of its rules.', 'mqtt-user'],
 };
 
 /** @param {string} text */
@@ -27,8 +28,10 @@ const linesOf = (text) =>
     .filter(Boolean);
 
 /** @param {Rule} r */
-const subject = (r) =>
-  r.device ? `device ${r.device}` : r.user ? `user ${r.user}` : `devices ${r.devices}`;
+function subject(r) {
+  if (r.login) return `login ${r.login}`;
+  return r.device ? `device ${r.device}` : r.user ? `user ${r.user}` : `devices ${r.devices}`;
+}
 
 /** @param {string[] | undefined} all */
 const filters = (all) =>
@@ -101,12 +104,17 @@ export function rulesSection({ page, signal, redraw }) {
         name,
         {
           label: title,
-          hint: `One topic filter per line.${draft.kind === 'user' ? '' : ' {id} stands for the device’s ID.'}`,
+          hint: `One topic filter per line.${draft.kind.startsWith('device') ? ' {id} stands for the device’s ID.' : ''}`,
           changed: redraw,
         },
         { rows: 2, placeholder: draft.kind === 'devices' ? 'lights/{id}/#' : 'zigbee2mqtt/#' },
       );
-    const options = { device: 'One device', devices: 'A group of devices', user: 'A user' };
+    const options = {
+      device: 'One device',
+      devices: 'A group of devices',
+      user: 'A user',
+      login: 'A shared login',
+    };
     return [
       h(
         'form',
@@ -146,7 +154,9 @@ export function rulesSection({ page, signal, redraw }) {
   async function revoke(r) {
     const sure = await confirmDeletion(path`mqtt/rules/${r.id}`, {
       title: `Revoke this rule for ${subject(r)}?`,
-      words: 'Connected clients lose the rule’s topics within 5 seconds.',
+      words: r.login
+        ? 'If this is the login’s last rule, its clients may use all topics again.'
+        : 'Connected clients lose the rule’s topics within 5 seconds.',
       action: 'Revoke',
       command: ['mqtt', 'revoke', operand(r.id)],
     });
@@ -262,6 +272,8 @@ const defaults = (own) =>
       ),
       h('dt', {}, 'Viewers'),
       h('dd', {}, 'May subscribe to all topics, unless the user has topic patterns.'),
+      h('dt', {}, 'Shared logins'),
+      h('dd', {}, 'May use all topics, until a rule names the login.'),
       h('dt', {}, 'Operators, admins'),
       h('dd', {}, 'May publish and subscribe to all topics.'),
     ),

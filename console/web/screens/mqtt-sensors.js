@@ -10,9 +10,10 @@ import { repeat } from './shared-repeat.js';
 
 /** @param {import('../api').SensorRuleStatus} r */
 function facts(r) {
+  const gateway = r.via.startsWith('login/') ? href('mqtt', 'logins') : href('devices', r.via);
   const outcomes = Object.entries(r.outcomes).map(([name, c]) => `${name} ${count(c.messages)}`);
   const lines = [
-    [h('code', {}, r.template), ' from ', h('a', { href: href('devices', r.via) }, r.via)],
+    [h('code', {}, r.template), ' from ', h('a', { href: gateway }, r.via)],
     `${counted(r.sensors, 'sensor')}; created ${count(r.created)} of at most ${count(r.create)}`,
     `Messages: ${outcomes.join(', ') || 'none yet'}`,
     r.problems?.map((text) => h('p', { class: 'late' }, text)),

@@ -1,7 +1,7 @@
 // The MQTT broker: its topics with a form to publish, its clients, and the rules for topics.
 //
 // Addresses: #/mqtt with `filter` and `topic`, #/mqtt/clients with `search`, `state` and `device`,
-// #/mqtt/rules and #/mqtt/sensors.
+// #/mqtt/rules, #/mqtt/logins and #/mqtt/sensors.
 
 import { href } from '../base/address.js';
 import { get } from '../base/api.js';
@@ -10,6 +10,7 @@ import { empty, manual, problem, waiting } from '../base/parts.js';
 import { may } from '../base/rights.js';
 import { view } from '../base/state.js';
 import { clientsSection } from './mqtt-clients.js';
+import { loginsSection } from './mqtt-logins.js';
 import { rulesSection } from './mqtt-rules.js';
 import { sensorsSection } from './mqtt-sensors.js';
 import { topicsSection } from './mqtt-topics.js';
@@ -29,6 +30,7 @@ const sections = [
   { id: '', title: 'Topics', needs: 'list_mqtt_topics', start: topicsSection },
   { id: 'clients', title: 'Clients', needs: 'list_mqtt_clients', start: clientsSection },
   { id: 'rules', title: 'Rules', needs: 'list_mqtt_rules', start: rulesSection },
+  { id: 'logins', title: 'Logins', needs: 'list_mqtt_logins', start: loginsSection },
   { id: 'sensors', title: 'Sensors', needs: 'list_sensor_rules', start: sensorsSection },
 ];
 

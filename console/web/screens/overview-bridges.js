@@ -28,7 +28,10 @@ const row = (b) =>
     detail(`${counted(b.messages, 'message')} stored, ${count(b.rejected)} rejected`),
     b.lastRejection && detail(`Last rejection: ${b.lastRejection}`),
     b.collidingTopics && detail(`Topics that share a field: ${b.collidingTopics.join(', ')}`),
-    b.collidingTopics && detail('Set distinct_fields: true, or give each topic its own driver.'),
+    b.collidingTopics &&
+      detail(
+        'The latest values have each topic, and distinct_fields: true may give each its own field.',
+      ),
     b.draining && detail(`Draining old sessions: ${b.draining.join(', ')}`),
   );
 

@@ -218,17 +218,18 @@ func parseClientQuery(values url.Values) (q *clientQuery, wanted string, err err
 	return q, wanted, err
 }
 
-// ownerOf returns the device or user that a request names, or the zero Principal.
-func ownerOf(values url.Values) (who bus.Principal, err error) {
-	switch id, user := values.Get("device"), values.Get("user"); {
-	case id != "" && user != "":
-		err = invalidf("the request names both a device and a user; give only one of them")
-	case id != "":
-		who = bus.Principal{Kind: bus.Device, Name: id}
-	case user != "":
-		who = bus.Principal{Kind: bus.User, Name: user}
+// ownerOf returns the device, user or shared login that a request names, or the zero Principal.
+func ownerOf(values url.Values) (who bus.Principal, _ error) {
+	for _, kind := range []bus.Kind{bus.Device, bus.User, bus.Login} {
+		name := values.Get(kind.String())
+		if name != "" && who.Name != "" {
+			return who, invalidf("the request names both a %s and a %s; give only one of them", who.Kind, kind)
+		}
+		if name != "" {
+			who = bus.Principal{Kind: kind, Name: name}
+		}
 	}
-	return who, err
+	return who, nil
 }
 
 func (h *handlers) deleteClient(ctx context.Context, c *rest.Call, r *router.Router) error {
@@ -239,10 +240,10 @@ func (h *handlers) deleteClient(ctx context.Context, c *rest.Call, r *router.Rou
 	}
 	key := state.KeyOf(who, values.Get("clientId"))
 	switch {
-	case who.Name == "" || (who.Kind == bus.User) != (key.ClientID != ""):
-		return invalidf("the request must have either the parameter 'device', or 'user' and 'clientId'")
-	case who.Kind == bus.User && who != principalOf(c) && !c.User.May(users.Administer):
-		return fmt.Errorf("%w: only an admin can delete the session of another user", rest.ErrForbidden)
+	case who.Name == "" || (who.Kind == bus.Device) != (key.ClientID == ""):
+		return invalidf("the request must have either the parameter 'device', or 'user' and 'clientId', or 'login' and 'clientId'")
+	case who.Kind != bus.Device && who != principalOf(c) && !c.User.May(users.Administer):
+		return fmt.Errorf("%w: only an admin can delete the session of another user or of a shared login", rest.ErrForbidden)
 	}
 	if err := h.permitClient(ctx, c, key); err != nil {
 		return err

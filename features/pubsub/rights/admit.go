@@ -24,6 +24,9 @@ var _ router.Rights = (*Keeper)(nil)
 // Admit implements router.Rights.
 func (k *Keeper) Admit(ctx context.Context, h *bus.Hello, revoked func()) (router.Grant, error) {
 	c := &connection{listener: h.Listener, remote: h.Remote, revoked: revoked}
+	if h.Who.Kind == bus.Login {
+		c.credential = h.Secret // register compares it
+	}
 	if h.Who.Kind != bus.User {
 		return asGrant(k.open(ctx, h.Who, c))
 	}
@@ -104,9 +107,34 @@ func (k *Keeper) find(ctx context.Context, who bus.Principal) (rules.Client, err
 		if ok {
 			return clientOf(&a), nil
 		}
+	case bus.Login:
+		client, _, ok := k.findLogin(who.Name)
+		if !ok {
+			if err := k.o.Settings.CatchUpShared(ctx); err != nil {
+				return rules.Client{}, fmt.Errorf("cannot read the login %.70q: %w", who.Name, err)
+			}
+			client, _, ok = k.findLogin(who.Name)
+		}
+		if ok {
+			return client, nil
+		}
 	default: // a sink publishes without a grant
 	}
 	return rules.Client{}, fmt.Errorf("the %s %.70q does not exist%.0w", who.Kind, who.Name, ingest.ErrUnauthorized)
+}
+
+// findLogin returns a shared login as this node knows it, and its credential.
+func (k *Keeper) findLogin(name string) (_ rules.Client, credential string, ok bool) {
+	client := rules.Client{Login: name}
+	if k.o.Login != nil {
+		client.Generation, credential, ok = k.o.Login(name)
+	}
+	return client, credential, ok
+}
+
+// LoginHasRules reports whether rules limit the topics of a generation of a shared login.
+func (k *Keeper) LoginHasRules(name, generation string) bool {
+	return k.refresh().HasRules(&rules.Client{Login: name, Generation: generation})
 }
 
 func unreadable(name string, err error) error {
@@ -129,7 +157,7 @@ func (k *Keeper) register(ctx context.Context, client rules.Client, c *connectio
 
 	var err error
 	if gone {
-		err = fmt.Errorf("%w: the user has just been deleted or has a new secret", ingest.ErrUnauthorized)
+		err = fmt.Errorf("%w: the user or login has just been deleted or changed", ingest.ErrUnauthorized)
 	} else if len(policy.TagConditions()) > 0 && client.Device != "" && !strings.Contains(client.Device, "/") {
 		// The live query may not have reported the tags of a new device yet.
 		err = k.readTags(ctx, g)

@@ -117,6 +117,9 @@ func principalOf(s rules.Subject) bus.Principal {
 	if s.Device != "" {
 		return bus.Principal{Kind: bus.Device, Name: s.Device}
 	}
+	if s.Login != "" {
+		return bus.Principal{Kind: bus.Login, Name: s.Login}
+	}
 	return bus.Principal{Kind: bus.User, Name: s.User}
 }
 

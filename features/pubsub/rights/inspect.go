@@ -85,8 +85,8 @@ func (k *Keeper) Warnings(ctx context.Context, r *rules.Rule) (warnings []string
 
 // Explain says whether a device or a user may publish and subscribe to a topic, and why.
 func (k *Keeper) Explain(ctx context.Context, s rules.Subject, topic string) (publish, subscribe rules.Decision, err error) {
-	if s.Devices != "" || (s.Device == "") == (s.User == "") {
-		return publish, subscribe, fmt.Errorf("%w: specify either a device or a user", device.ErrArgument)
+	if !s.IsOne() {
+		return publish, subscribe, fmt.Errorf("%w: specify either a device or a user or a shared login", device.ErrArgument)
 	}
 	if err := cmp.Or(s.Check(), bus.CheckTopic(topic)); err != nil {
 		return publish, subscribe, fmt.Errorf("%w: %s", device.ErrArgument, err.Error())

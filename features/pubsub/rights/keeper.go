@@ -49,6 +49,8 @@ type Options struct {
 	Settings   Settings
 	Users      func() *users.Directory
 	Devices    Devices
+	// Login returns the generation and the credential of a shared login. If it is nil, there are none.
+	Login func(name string) (generation, credential string, ok bool)
 	// Refused adds an entry to the list that "gemello refusals" shows.
 	Refused func(ingest.Refusal)
 	Now     func() time.Time
@@ -64,14 +66,16 @@ type Keeper struct {
 	o         Options
 	rules     *settings.View[[]*rules.Stored]
 	sinks     *settings.View[mqttSinks]
+	templates *settings.View[map[string]string]
 	regrouped chan struct{}   // holds one token when a grant needs the members of another group
 	refusals  throttle.Bucket // of all clients together
 	started   time.Time       // the origin of the times in the buckets
 
-	refreshing sync.Mutex // held during refresh; guards the following
-	version    uint64     // of the settings that policy and directory reflect
-	lastRules  []*rules.Stored
-	lastSinks  map[string]string
+	refreshing    sync.Mutex // held during refresh; guards the following
+	version       uint64     // of the settings that policy and directory reflect
+	lastRules     []*rules.Stored
+	lastSinks     map[string]string
+	lastTemplates map[string]string
 
 	mu         sync.Mutex // guards the following, and the fields of each grant that say so
 	policy     *rules.Policy
@@ -87,7 +91,8 @@ type Keeper struct {
 func New(o Options) *Keeper {
 	return &Keeper{
 		o: o, rules: settings.NewView(o.Settings, settings.MQTTRule, decodeRules), sinks: settings.NewView(o.Settings, settings.Sink, decodeSinks), regrouped: make(chan struct{}, 1),
-		grants: map[bus.Principal]*grant{}, selected: map[string][]string{}, doubtful: map[*grant]struct{}{}, started: o.Now(),
+		templates: settings.NewView(o.Settings, settings.SensorRule, decodeTemplates),
+		grants:    map[bus.Principal]*grant{}, selected: map[string][]string{}, doubtful: map[*grant]struct{}{}, started: o.Now(),
 	}
 }
 
@@ -147,16 +152,17 @@ func (k *Keeper) refresh() *rules.Policy {
 	if policy != nil && version == k.version {
 		return policy
 	}
-	all, sinks, directory := k.rules.Get(), k.sinks.Get(), k.o.Users()
+	all, sinks, templates, directory := k.rules.Get(), k.sinks.Get(), k.templates.Get(), k.o.Users()
 	var alarmTopic string
 	if k.o.AlarmTopic != nil {
 		alarmTopic, _ = k.o.AlarmTopic()
 	}
-	changed := policy == nil || !slices.Equal(all, k.lastRules) || !maps.Equal(sinks.levels, k.lastSinks)
+	reservesSame := maps.Equal(sinks.levels, k.lastSinks) && maps.Equal(templates, k.lastTemplates)
+	changed := policy == nil || !slices.Equal(all, k.lastRules) || !reservesSame
 	if changed {
-		policy = rules.NewPolicy(all, sinks.levels)
+		policy = rules.NewPolicy(all, sinks.levels, templates)
 	}
-	k.version, k.lastRules, k.lastSinks = version, all, sinks.levels
+	k.version, k.lastRules, k.lastSinks, k.lastTemplates = version, all, sinks.levels, templates
 
 	k.mu.Lock()
 	k.policy, k.directory, k.sinkTopics, k.alarmTopic = policy, directory, sinks.topics, alarmTopic
@@ -188,9 +194,9 @@ func (k *Keeper) grantsLocked(keep func(*grant) bool) (list []*grant) {
 // returns the function to call after unlocking.
 func (k *Keeper) updateLocked(g *grant) (revoked func()) {
 	if g.client.Device == "" && !g.client.Disabled {
-		a, ok := k.directory.Find(g.client.User.Name)
-		if ok && generationOf(&a) == g.client.Generation && (g.connection == nil || a.ID == g.connection.credential) {
-			g.client.User = a.User
+		now, credential, ok := k.accountLocked(&g.client)
+		if ok && now.Generation == g.client.Generation && (g.connection == nil || credential == g.connection.credential) {
+			g.client.User = now.User
 		} else if g.client.Disabled = true; g.connection != nil && !g.released {
 			revoked = g.connection.revoked
 		}
@@ -200,6 +206,15 @@ func (k *Keeper) updateLocked(g *grant) (revoked func()) {
 	}
 	k.storeLocked(g)
 	return revoked
+}
+
+// accountLocked returns the user or the shared login that has a client's name now, and its credential.
+func (k *Keeper) accountLocked(c *rules.Client) (now rules.Client, credential string, ok bool) {
+	if c.Login != "" {
+		return k.findLogin(c.Login)
+	}
+	a, ok := k.directory.Find(c.User.Name)
+	return clientOf(&a), a.ID, ok
 }
 
 // storeLocked derives the rights of a grant from its client.

@@ -18,13 +18,14 @@ type File struct {
 	Device    string   `yaml:"device"`
 	Devices   string   `yaml:"devices" limit:"nonempty"`
 	User      string   `yaml:"user"`
+	Login     string   `yaml:"login"`
 	Publish   []string `yaml:"publish" split:"never"`
 	Subscribe []string `yaml:"subscribe" split:"never"`
 }
 
 // Describe returns the resource of a normalized rule.
 func Describe(id string, r *rules.Rule) *resource.Resource {
-	return &resource.Resource{Ref: resource.MQTTRule.Named(id), YAML: resource.FlatYAML(File{r.Device, r.Devices, r.User, r.Publish, r.Subscribe}, File{})}
+	return &resource.Resource{Ref: resource.MQTTRule.Named(id), YAML: resource.FlatYAML(File{r.Device, r.Devices, r.User, r.Login, r.Publish, r.Subscribe}, File{})}
 }
 
 func collection() *settings.Collection[*rules.Stored] {

@@ -25,7 +25,7 @@ func decodeRules(values map[string][]byte, _ []*rules.Stored) (all []*rules.Stor
 		}
 	}
 	slices.SortFunc(all, func(a, b *rules.Stored) int {
-		return cmp.Or(strings.Compare(a.User, b.User), strings.Compare(a.Devices, b.Devices), strings.Compare(a.Device, b.Device),
+		return cmp.Or(strings.Compare(a.Login, b.Login), strings.Compare(a.User, b.User), strings.Compare(a.Devices, b.Devices), strings.Compare(a.Device, b.Device),
 			a.Created.Compare(b.Created), strings.Compare(a.ID, b.ID))
 	})
 	return all
@@ -73,6 +73,9 @@ func (k *Keeper) Allow(ctx context.Context, r rules.Rule, by device.Audit) (stor
 func (k *Keeper) findSubject(ctx context.Context, s rules.Subject) (rules.Client, error) {
 	who := principalOf(s)
 	client, err := k.find(ctx, who)
+	if errors.Is(err, ingest.ErrUnauthorized) && s.Login != "" {
+		return client, fmt.Errorf("%w: %s; create it first with 'gemello mqtt logins set'", device.ErrNoObject, err.Error())
+	}
 	if errors.Is(err, ingest.ErrUnauthorized) {
 		return client, fmt.Errorf("%w: %s; create it first with 'gemello %s create'", device.ErrNoObject, err.Error(), who.Kind)
 	}
@@ -96,6 +99,7 @@ func checkRoom(all []*rules.Stored, r *rules.Rule) error {
 func (k *Keeper) Revoke(ctx context.Context, id string, by device.Audit) error {
 	err := k.o.Settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
 		_, entries, err := collection().Delete(ctx, values, id, by)
+		k.noteLastRule(resource.RequestOf(ctx), id, values)
 		return spelledOut(entries, rules.Decode(id, values[settings.MQTTRule+id])), err
 	})
 	if err == nil {

@@ -98,7 +98,7 @@ func (h handler) delete(ctx context.Context, c *rest.Call) error {
 
 func (h handler) explain(ctx context.Context, c *rest.Call) error {
 	q := c.R.URL.Query()
-	publish, subscribe, err := h.Rights.Explain(ctx, rules.Subject{Device: q.Get("device"), User: q.Get("user")}, q.Get("topic"))
+	publish, subscribe, err := h.Rights.Explain(ctx, rules.Subject{Device: q.Get("device"), User: q.Get("user"), Login: q.Get("login")}, q.Get("topic"))
 	if err != nil {
 		return err
 	}

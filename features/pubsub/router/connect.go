@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/gemello/gemello/features/pubsub/state"
@@ -63,7 +64,9 @@ func (r *Router) newSession(h bus.Hello, grant Grant, out bus.Outlet) *session {
 		s.window = min(h.Window, MaxWindow)
 	}
 	holder := share.User(h.Who.Name)
-	if h.Who.Kind == bus.Device {
+	if h.Who.Kind == bus.Login {
+		holder = share.User(h.Who.String())
+	} else if h.Who.Kind == bus.Device {
 		id, _, _ := strings.Cut(h.Who.Name, "/")
 		holder = share.Device(id)
 	}
@@ -82,9 +85,10 @@ func (s *session) store(ctx context.Context, clean bool) error {
 	var err error
 	var delayed *state.Will
 	var resumedBytes int64
-	var records []state.Record
+	var records, ends []state.Record
 	r.View(func(st *state.State) {
-		records, err = r.upgradeRecords(), st.CheckConnect(connect)
+		records = r.upgradeRecords()
+		ends, err = st.MakeRoom(connect)
 		switch old := st.Session(s.ref.Key); {
 		case old == nil || old.Generation != connect.Generation:
 		case !clean:
@@ -95,7 +99,7 @@ func (s *session) store(ctx context.Context, clean bool) error {
 	})
 	// A user could otherwise store sessions one by one, and then fill the node's pool by resuming them all.
 	// A device has only one session, which it gets back in any case.
-	if err == nil && s.ref.Kind == bus.User && resumedBytes > 0 {
+	if err == nil && s.ref.Kind != bus.Device && resumedBytes > 0 {
 		// The lease keeps the bytes until Router.react applies the record, so simultaneous connections count.
 		if err = s.lease.Grow(resumedBytes); err != nil {
 			err = fmt.Errorf("%w: there is no room for the session's subscriptions: %w", bus.ErrQuota, err)
@@ -105,8 +109,11 @@ func (s *session) store(ctx context.Context, clean bool) error {
 		r.metrics.noSession.Inc()
 		return err
 	}
+	if len(ends) > 0 {
+		r.warn("deleting the oldest offline mqtt sessions of a shared login to admit a new client; give each client a fixed client ID, or raise mqtt.session_memory", "login", s.ref.Name)
+	}
 	s.stored.Store(true)
-	records = append(records, r.willRecords(delayed, s.grant)...)
+	records = slices.Concat(records, ends, r.willRecords(delayed, s.grant))
 	return r.Append(ctx, append(records, connect)...)
 }
 
@@ -153,5 +160,19 @@ func (r *Router) willRecords(will *state.Will, grant Grant) []state.Record {
 		return nil
 	}
 	r.metrics.wills.Inc()
+
+	// The telemetry goes first, so that it precedes the messages of the client's next connection.
+	if m.From.Kind == bus.Login && r.o.LoginWill != nil && r.takesEffect(m) {
+		r.o.LoginWill(grant.Generation(), &m.Message)
+	}
 	return []state.Record{m}
+}
+
+// takesEffect reports whether a will would reach its subscribers if it were the next record.
+func (r *Router) takesEffect(will *state.Message) (ok bool) {
+	r.View(func(st *state.State) {
+		s := st.Session(state.KeyOf(will.From, will.ClientID))
+		ok = s != nil && s.Conn == will.Conn && s.Will != nil
+	})
+	return ok
 }

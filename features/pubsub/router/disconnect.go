@@ -53,7 +53,7 @@ func (s *session) leave(f bus.Farewell) {
 	var records []state.Record
 	switch {
 	case !f.Will || s.will == nil:
-	case s.ref.Who().Kind == bus.User && !s.mayPublishWill():
+	case s.ref.Who().Kind != bus.Device && !s.mayPublishWill():
 		// A later look at the user would find a valid account, although the connection's secret was rotated.
 	case f.Reason == ingest.ReasonShutdown || f.Reason == ingest.ReasonBusy:
 		d.Will = state.Displaced

@@ -214,7 +214,7 @@ func (r *Router) tellNotRetained(m *bus.Message, retainedBytes int64) {
 		return
 	}
 	refusal := ingest.Refusal{Client: m.From.Name, Cause: "retained_limit", Err: bus.Denial{Action: "publish", Err: err}}
-	if m.From.Kind == bus.User {
+	if m.From.Kind == bus.User || m.From.Kind == bus.Login {
 		refusal.Client = m.From.String() // a bare name would be taken for a device
 	}
 	r.o.Refused(refusal)

@@ -33,6 +33,8 @@ type Options struct {
 	Refused func(ingest.Refusal)
 	// OrphanedWill, if not nil, stores the will of a killed node's device as telemetry.
 	OrphanedWill func(ctx context.Context, who bus.Principal, generation string, will *bus.Will)
+	// LoginWill, if not nil, passes the will of a shared login's client to the sensor rules. It may block.
+	LoginWill func(generation string, will *bus.Message)
 	// Upgraded reports whether all nodes know state.Upgrade. It must not block. If it is nil, they do.
 	Upgraded func() bool
 	// Lost, if not nil, learns that retention has deleted messages of a connected client. It must not block.

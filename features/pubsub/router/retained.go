@@ -96,6 +96,9 @@ func (s *session) sendRetainedLocked(b *batch) (more bool) {
 		d := bus.Delivery{Message: m, IDs: ids, QoS: min(m.QoS, sc.sub.QoS), Retain: true}
 		// The backlog lacks what was published with QoS 0 while the client was offline.
 		owed := m.Offset < sc.at || m.QoS == 0 && m.Offset < s.began
+		// A bridge would replace its newer message with the echo, and then repeat that [MQTT-3.8.3-3].
+		isEcho := sc.sub.NoLocal && state.KeyOf(m.From, m.ClientID) == s.ref.Key
+		owed = owed && !isEcho
 		if b.full() || owed && mqtttopic.Match(sc.sub.Pattern, m.Topic) && !s.offerLocked(b, d, true) {
 			break
 		}

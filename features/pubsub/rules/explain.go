@@ -30,6 +30,8 @@ func (p *Policy) Explain(c *Client, action Action, topic string) Decision {
 		return Decision{Allowed: true, Reason: "the user gets only the messages of the devices in the user's group, and of the sinks whose topics the user may read"}
 	case c.User.Limited() && a.all[action]:
 		return Decision{Allowed: true, Reason: "only devices in the operator's group may use the topic"}
+	case a.all[action] && c.Login != "":
+		return Decision{Allowed: true, Reason: "a shared login without a rule may use all topics"}
 	case a.all[action] && c.User.Role == users.Viewer:
 		return Decision{Allowed: true, Reason: "a viewer who is not limited to topics may subscribe to all topics"}
 	case a.all[action]:
@@ -53,6 +55,8 @@ func (p *Policy) Refuse(c *Client, action Action, topic string) Decision {
 	switch {
 	case slices.ContainsFunc(p.rules, func(r *Stored) bool { return isForNamesake(r, c, action, topic) }):
 		d.Reason = fmt.Sprintf("the rule that allowed it is for an earlier %s, which was deleted", c.Subject())
+	case c.Login != "":
+		d.Reason += ", and a shared login with a rule has only the topics of its rules"
 	case c.Device == "" && action == Publish:
 		d.Reason += ", and a viewer needs a rule to publish"
 	case c.Device == "":
@@ -99,6 +103,8 @@ func suggest(c *Client, action Action, topic string) string {
 	who := "--user " + shellword.Quote(subject.User)
 	if subject.Device != "" {
 		who = "--device " + shellword.Quote(subject.Device)
+	} else if subject.Login != "" {
+		who = "--login " + shellword.Quote(subject.Login)
 	}
 	return fmt.Sprintf("gemello mqtt allow %s --%s %s", who, action, shellword.Quote(filter))
 }

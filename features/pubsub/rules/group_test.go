@@ -19,7 +19,7 @@ func TestALimitedUserPublishesOnlyToTheGroupsOwnTopics(t *testing.T) {
 	} {
 		all = append(all, &Stored{ID: "r", Rule: r})
 	}
-	p := NewPolicy(all, nil)
+	p := NewPolicy(all, nil, nil)
 	client := func(role users.Role) *Client {
 		return &Client{User: users.User{Name: "ana", Role: role, Devices: milan}, InGroup: func(id string) bool { return strings.HasPrefix(id, "in") }}
 	}

@@ -47,7 +47,7 @@ func TestEachKindOfClientAgainstEachKindOfRule(t *testing.T) {
 		stored(t, Rule{Subject: Subject{Device: "logger"}, Subscribe: []string{"#"}}),
 		stored(t, Rule{Subject: Subject{User: "node-red"}, Publish: []string{"cmnd/#"}}),
 		stored(t, Rule{Subject: Subject{User: "panel"}, Subscribe: []string{"+/plug/x", "$app/#"}}),
-	}, map[string]string{"live": "results"})
+	}, map[string]string{"live": "results"}, nil)
 	topics := strings.Fields(`cmnd/plug/x stat/plug/x tele/plug/x shellies/plug/x plug plug/x plug/agent/x cmnd/plug2/x cmnd/Plug/x cmnd//x /plug/x
 		cmnd/plug/agent/x zigbee2mqtt zigbee2mqtt/x homeassistant/x homeassistant/x/config agents/x lights/lamp/x lights/plug/x lights/$app/x
 		results/x devices/x cmnd/x unlocked time $app/x {id}/x cmnd/{id}/x`)
@@ -108,7 +108,7 @@ func TestEachKindOfClientAgainstEachKindOfRule(t *testing.T) {
 }
 
 func TestReadsAny(t *testing.T) {
-	p := NewPolicy([]*Stored{stored(t, Rule{Subject: Subject{User: "u"}, Subscribe: []string{"a/+/c", "$app/x"}})}, nil)
+	p := NewPolicy([]*Stored{stored(t, Rule{Subject: Subject{User: "u"}, Subscribe: []string{"a/+/c", "$app/x"}})}, nil, nil)
 	for _, tc := range []struct {
 		client  *Client
 		yes, no string
@@ -128,7 +128,7 @@ func TestReadsAny(t *testing.T) {
 }
 
 func TestARefusalNamesTheRuleToAdd(t *testing.T) {
-	p := NewPolicy([]*Stored{stored(t, both(Subject{Device: "z2m"}, "zigbee2mqtt/#"))}, map[string]string{"live": "results"})
+	p := NewPolicy([]*Stored{stored(t, both(Subject{Device: "z2m"}, "zigbee2mqtt/#"))}, map[string]string{"live": "results"}, nil)
 	for _, tc := range []struct{ id, topic, reason, command string }{
 		{"plug", "tasmota/discovery/A1/config", "no rule", "--device plug --publish 'tasmota/#'"},
 		{"plug", "home/plug/power", "no rule", "--device plug --publish 'home/plug/#'"},
@@ -156,7 +156,7 @@ func largePolicy(t testing.TB) *Access {
 	for i := range MaxRules {
 		all = append(all, stored(t, both(Subject{Devices: fmt.Sprintf("tags.n = %d", i%MaxConditions)}, fmt.Sprintf("site/%d/{id}/#", i))))
 	}
-	p := NewPolicy(all, nil)
+	p := NewPolicy(all, nil, nil)
 	return p.Access(deviceWith(p, "plug", `{"n":7}`))
 }
 

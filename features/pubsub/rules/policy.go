@@ -31,11 +31,14 @@ type named struct {
 }
 
 // NewPolicy returns the policy of a hub's rules. sinks has the first level of each MQTT sink's topic, by
-// the sink's name.
-func NewPolicy(all []*Stored, sinks map[string]string) *Policy {
+// the sink's name. templates has the template of each sensor rule of a shared login, by the rule's name.
+func NewPolicy(all []*Stored, sinks, templates map[string]string) *Policy {
 	p := &Policy{rules: all, named: map[named]*filters{}, reserved: map[string]string{}}
 	for name, level := range sinks {
 		p.reserve(level, "the topic of the sink "+name)
+	}
+	for name, template := range templates {
+		p.reserve(template, "the template of the sensor rule "+name)
 	}
 	for _, r := range all {
 		if f := p.filtersOf(r); f != nil {
@@ -96,10 +99,11 @@ func (p *Policy) filtersOf(r *Stored) *filters {
 // Reserves reports whether a filter that begins with {id} does not apply to a device with this ID.
 func (p *Policy) Reserves(id string) bool { return p.reserved[id] != "" }
 
-// Client is what the rights of a device or a user depend on.
+// Client is what the rights of a device, a user or a shared login depend on.
 type Client struct {
 	Device     string     // ID or ID/MODULE; "" for a user
 	User       users.User // zero for a device
+	Login      string     // the name of a shared login, or ""
 	Generation string
 	Disabled   bool     // the client has no rights
 	Selected   []string // the result of Policy.Select for a device
@@ -110,7 +114,12 @@ type Client struct {
 }
 
 // Subject returns the subject of a rule for this client alone.
-func (c *Client) Subject() Subject { return Subject{Device: c.Device, User: c.User.Name} }
+func (c *Client) Subject() Subject {
+	return Subject{Device: c.Device, User: c.User.Name, Login: c.Login}
+}
+
+// HasRules reports whether a rule names this client.
+func (p *Policy) HasRules(c *Client) bool { return p.named[named{c.Subject(), c.Generation}] != nil }
 
 // Access is what one client may do. It is immutable. The zero Access allows nothing.
 type Access struct {
@@ -134,7 +143,9 @@ func (p *Policy) Access(c *Client) *Access {
 	if f := p.named[named{c.Subject(), c.Generation}]; f != nil {
 		a.filters = append(a.filters, f)
 	}
-	if c.Device == "" {
+	if c.Login != "" {
+		a.all = [2]bool{Publish: !p.HasRules(c), Subscribe: !p.HasRules(c)}
+	} else if c.Device == "" {
 		a.all = [2]bool{Publish: c.User.MayInGroup(users.Operate), Subscribe: c.User.MayInGroup(users.ReadHub)}
 		if c.User.Limited() {
 			client := *c

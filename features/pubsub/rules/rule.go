@@ -21,6 +21,7 @@ const (
 	MaxFilter     = 256 // bytes
 	MaxCondition  = 1024
 	maxUserName   = 64
+	maxLoginName  = 128
 )
 
 // placeholder is the level of a filter that stands for the device's ID.
@@ -43,6 +44,7 @@ type Subject struct {
 	Device  string `json:"device,omitempty"`                   // ID, or ID/MODULE
 	Devices string `json:"devices,omitempty" limit:"nonempty"` // a condition on tags and the ID, or * for all devices
 	User    string `json:"user,omitempty"`
+	Login   string `json:"login,omitempty"` // a shared login
 }
 
 // String returns the subject as people read it, such as "device z2m".
@@ -52,20 +54,27 @@ func (s Subject) String() string {
 		return "device " + s.Device
 	case s.User != "":
 		return "user " + s.User
+	case s.Login != "":
+		return "login " + s.Login
 	case s.Devices == allDevices:
 		return "all devices"
 	}
 	return "devices where " + s.Devices
 }
 
+// IsOne reports whether the subject names exactly one device, user or shared login.
+func (s Subject) IsOne() bool {
+	return s != Subject{} && slices.Contains([]Subject{{Device: s.Device}, {User: s.User}, {Login: s.Login}}, s)
+}
+
 // Check returns why the subject is invalid, or nil.
 func (s Subject) Check() error {
-	switch len(slices.DeleteFunc([]string{s.Device, s.Devices, s.User}, func(field string) bool { return field == "" })) {
+	switch len(slices.DeleteFunc([]string{s.Device, s.Devices, s.User, s.Login}, func(field string) bool { return field == "" })) {
 	case 0:
-		return errors.New("specify a device, a condition for devices, or a user")
+		return errors.New("specify a device, a condition for devices, a user, or a shared login")
 	case 1:
 	default:
-		return errors.New("specify only one of a device, a condition for devices, and a user")
+		return errors.New("specify only one of a device, a condition for devices, a user, and a shared login")
 	}
 	switch ref := device.ParseRef(s.Device); {
 	case s.Devices != "":
@@ -73,6 +82,8 @@ func (s Subject) Check() error {
 		return err
 	case len(s.User) > maxUserName:
 		return fmt.Errorf("the user name has %d bytes; at most %d are allowed", len(s.User), maxUserName)
+	case len(s.Login) > maxLoginName:
+		return fmt.Errorf("the login's name has %d bytes; at most %d are allowed", len(s.Login), maxLoginName)
 	case s.Device != "" && (ref.Valid() != nil || ref.String() != s.Device):
 		return fmt.Errorf("invalid device %.140q; use a device ID, or ID/MODULE for a module", s.Device)
 	}
@@ -154,7 +165,12 @@ func isLevel(name string) bool {
 
 // ID returns the name of a normalized rule. Equal rules have the same ID, so adding a rule twice stores it once.
 func (r *Rule) ID() string {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%+q %+q %+q %+q %+q", r.Device, r.Devices, r.User, r.Publish, r.Subscribe))
+	text := fmt.Appendf(nil, "%+q %+q %+q %+q %+q", r.Device, r.Devices, r.User, r.Publish, r.Subscribe)
+	if r.Login != "" { // the other rules keep the IDs of earlier releases
+		text = fmt.Appendf(text, " %+q", r.Login)
+	}
+
+	sum := sha256.Sum256(text)
 	return hex.EncodeToString(sum[:5])
 }
 

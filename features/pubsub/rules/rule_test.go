@@ -65,7 +65,7 @@ func TestTheStoredBytes(t *testing.T) {
 	}
 	for _, value := range []string{strings.Replace(want, ":1,", ":2,", 1), strings.Replace(want, "b/#", "#/b", 1), `{}`, `null`, `[`} {
 		broken := Decode("x", []byte(value))
-		if broken.Err == nil || NewPolicy([]*Stored{broken}, nil).Access(&Client{Device: "z2m", Generation: "1"}).Allows(Publish, "a") {
+		if broken.Err == nil || NewPolicy([]*Stored{broken}, nil, nil).Access(&Client{Device: "z2m", Generation: "1"}).Allows(Publish, "a") {
 			t.Errorf("%s is accepted", value)
 		}
 	}
@@ -77,12 +77,12 @@ func TestTheTagQueryFindsEverySelectedDevice(t *testing.T) {
 		for i := range MaxConditions {
 			all = append(all, stored(t, both(Subject{Devices: fmt.Sprintf("tags.n = %d OR id = '%0*d'", i, width, i)}, "a")))
 		}
-		q, err := NewPolicy(all, nil).TagQuery()
+		q, err := NewPolicy(all, nil, nil).TagQuery()
 		if err != nil || !q.Match(query.JSON(`{"tags":{"n":99}}`)) || q.Match(query.JSON(`{"tags":{"n":100}}`)) != (width > 1) {
 			t.Errorf("width %d: %.100v (%v)", width, q, err)
 		}
 	}
-	if p := NewPolicy([]*Stored{stored(t, both(Subject{Devices: "deviceId = 'a'"}, "a"))}, nil); len(p.TagConditions()) > 0 {
+	if p := NewPolicy([]*Stored{stored(t, both(Subject{Devices: "deviceId = 'a'"}, "a"))}, nil, nil); len(p.TagConditions()) > 0 {
 		t.Error("a condition on the ID alone needs tags")
 	}
 }
@@ -102,7 +102,7 @@ func FuzzAccess(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		p := NewPolicy([]*Stored{Decode("r", value)}, map[string]string{"s": "results"})
+		p := NewPolicy([]*Stored{Decode("r", value)}, map[string]string{"s": "results"}, nil)
 		if _, err := p.TagQuery(); err != nil {
 			t.Fatal(err)
 		}
@@ -125,7 +125,7 @@ func FuzzAccess(f *testing.F) {
 			t.Fatalf("want %t", want)
 		}
 		if d := p.Explain(c, Publish, topic); d.Command != "" {
-			fix := NewPolicy([]*Stored{stored(t, both(c.Subject(), family(c, topic)))}, nil)
+			fix := NewPolicy([]*Stored{stored(t, both(c.Subject(), family(c, topic)))}, nil, nil)
 			if !fix.Access(c).Allows(Publish, topic) {
 				t.Fatalf("%s does not help", d.Command)
 			}

@@ -3,6 +3,7 @@ package state
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/gemello/gemello/ingest/mqtt/bus"
 )
@@ -60,6 +61,34 @@ func (s *State) CheckConnect(c *Connect) error {
 		return fmt.Errorf(`%w: %s has sessions for %d client IDs; use the same client ID for each connection of a program, or delete sessions that "gemello mqtt clients" lists`, bus.ErrQuota, c.Who(), MaxClientsPerUser)
 	}
 	return s.CheckGrowth(c.Key, next.Size())
+}
+
+// MakeRoom is CheckConnect, except that the oldest offline sessions of a shared login give way to its new
+// client. Otherwise one device with random client IDs would lock out all others. The records end those sessions.
+func (s *State) MakeRoom(c *Connect) (ends []Record, err error) {
+	err = s.CheckConnect(c)
+	if err == nil || c.Kind != bus.Login || s.sessions[c.Key] != nil {
+		return nil, err
+	}
+
+	var offline []*Session
+	for _, old := range s.sessions {
+		if old.Who() == c.Who() && !old.Connected() && old.Will == nil { // ending a session would drop its will
+			offline = append(offline, old)
+		}
+	}
+	slices.SortFunc(offline, func(a, b *Session) int {
+		return cmp.Or(cmp.Compare(a.Changed, b.Changed), cmp.Compare(a.lastChange, b.lastChange))
+	})
+
+	clients, bytes := s.clients.held[c.Who()], (&Session{Ref: c.Ref, Will: c.Will}).Size()
+	for _, old := range offline {
+		ends, clients, bytes = append(ends, &End{Ref: old.Ref}), clients-1, bytes-old.charged
+		if clients < MaxClientsPerUser && s.sessionBytes.allows(c.Who(), bytes, s.Limits().SessionBytes) {
+			return ends, nil
+		}
+	}
+	return nil, err
 }
 
 // CheckGrowth returns an error that wraps bus.ErrQuota if a session may not take further bytes. A node

@@ -18,7 +18,8 @@ var (
 // Hello describes a connection that joins the broker.
 type Hello struct {
 	Who Principal
-	// Secret is a user's password, which the broker verifies. The hub has already admitted a device.
+	// Secret is a user's password or a login's [Pass.Credential], which the broker verifies. The hub has
+	// already admitted a device.
 	Secret string
 	// ClientID tells the sessions of a user apart. It is empty for a device, which has one session.
 	ClientID   string
@@ -80,6 +81,9 @@ type Session interface {
 	// MayPublish reports whether the client may publish to a valid topic, and lists a refusal if not. It
 	// does not block.
 	MayPublish(topic string) bool
+	// Retains reports whether the client's user or device has published the retained message of m's topic,
+	// with m's payload and properties. It knows all messages from before Connect, and does not block.
+	Retains(m *Message) bool
 	// Publish stores messages in their order, and calls done once, when all are durable or have failed.
 	// It blocks while the node's buffer is full. It keeps nothing of all, and done must not block.
 	Publish(all []Message, done func(error))

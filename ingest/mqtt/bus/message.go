@@ -10,9 +10,10 @@ const (
 	Device Kind = 1
 	User   Kind = 2
 	Sink   Kind = 3
+	Login  Kind = 4 // a shared login, whose clients have sessions like those of a user
 )
 
-// String returns "device", "user" or "sink".
+// String returns "device", "user", "sink" or "login".
 func (k Kind) String() string {
 	switch k {
 	case Device:
@@ -21,6 +22,8 @@ func (k Kind) String() string {
 		return "user"
 	case Sink:
 		return "sink"
+	case Login:
+		return "login"
 	}
 	return "unknown"
 }

@@ -104,7 +104,7 @@ var directions = []direction{
 		why: "hosts are called through interfaces of the caller and call the device actors through their own; of ingest only the session contract is shared"},
 	{from: []string{"ingest"}, not: []string{"actors/...", "persistence/...", "cluster/...", "api/..."},
 		why: "protocols reach the hub through the interface that ingest declares"},
-	{from: []string{"ingest/*", "!ingest/amqp", "features/provisioning/est"}, not: []string{"..."}, but: []string{"ingest", "ingest/mapping/...", "ingest/mqtt/bus", "ingest/mqtt/poller", "device/...", "internal/..."},
+	{from: []string{"ingest/*", "!ingest/amqp", "features/provisioning/est"}, not: []string{"..."}, but: []string{"ingest", "ingest/mapping/...", "ingest/mqtt/bus", "ingest/mqtt/poller", "ingest/mqtt/replay", "device/...", "internal/..."},
 		why: "a protocol can be deleted without touching another or the core"},
 	{from: []string{"ingest/amqp"}, not: []string{"..."}, but: []string{"ingest", "ingest/amqp/codec", "ingest/amqp/peer", "ingest/amqp/registration", "device/...", "internal/..."},
 		why: "a protocol can be deleted without touching another or the core"},

@@ -1,4 +1,4 @@
-// Sensors behind a gateway, on a hub without the broker.
+// Sensors behind a gateway, and shared logins.
 import { doesNotMatch, match } from 'node:assert/strict';
 import { accessible, go, test, visit } from '../console.js';
 import { eventually } from '../mock.js';
@@ -33,4 +33,22 @@ test('a sensor links to its gateway, and the gateway links to its rules', async 
   await go(page, '#/overview');
   await page.getByRole('link', { name: 'Sensors behind gateways 1' }).waitFor();
   await page.getByRole('link', { name: 'Offline 1' }).waitFor();
+});
+
+test('a shared login is listed with its rights, and can be deleted', async (t) => {
+  const node = await own(t, { args: ['--mqtt.broker'] });
+  await node.call('PUT', 'mqtt/logins/plugs', { password: 'hunter2', anonymous: ['10.0.0.0/8'] });
+  await node.call('PUT', 'mqtt/sensors/plugs', { via: 'login/plugs', template: 't/{deviceId}' });
+  const page = await visit('#/mqtt/sensors', {}, node);
+  await page.getByRole('link', { name: 'login/plugs' }).click();
+
+  const logins = page.getByRole('region', { name: 'Shared logins' });
+  await eventually(async () =>
+    match(await logins.innerText(), /plugs[^]*Has a password[^]*10\.0\.0\.0\/8[^]*all topics/),
+  );
+  await accessible(page);
+
+  await logins.getByRole('button', { name: 'Delete the login plugs' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Delete', exact: true }).click();
+  await eventually(async () => match(await logins.innerText(), /No login/));
 });

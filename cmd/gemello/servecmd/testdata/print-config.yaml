@@ -42,6 +42,7 @@ listeners:
   admin: 127.0.0.1:7080
   metrics: ""
   plain_anywhere: false
+  await_mqtt: false
   proxies: []
 mqtt:
   generic: false
