@@ -81,6 +81,23 @@ test('why a device can’t connect', async () => {
   await page.getByText(/not signed with the primary or the secondary key.*compare the device's key/).first().waitFor();
 });
 
+test('a link keeps its target when another finding appears above it', async () => {
+  const { page, health } = await overview();
+  const link = health.getByRole('listitem').filter({ hasText: wrongKey }).getByRole('link');
+  await link.focus();
+
+  const newcomer = own('newcomer');
+  await page.route('**/api/v1/refusals?*', async (route) => {
+    const { refusals } = await (await route.fetch()).json();
+    await route.fulfill({ json: { refusals: [{ ...refusals[0], device: newcomer }, ...refusals] } });
+  });
+  await health.getByText(`The hub rejected device ${newcomer}`).waitFor();
+
+  await page.keyboard.press('Enter');
+  await page.waitForURL(/#\/devices\//);
+  ok(page.url().endsWith(`/${wrongKey}`), page.url());
+});
+
 test('what to do about a suspended pipeline', async () => {
   const { page, health, click } = await overview();
   await click(health.getByRole('listitem').filter({ hasText: topicless }).getByRole('link'));

@@ -51,7 +51,8 @@ function failureOf(s) {
 }
 
 /** @param {string} to @param {Child} name @param {Child} detail */
-const row = (to, name, detail) => h('li', {}, h('a', { href: to }, name), h('small', {}, detail));
+const row = (to, name, detail) =>
+  h('li', { key: to }, h('a', { href: to }, name), h('small', {}, detail));
 
 /** @param {string} title @param {HTMLElement[]} rows @param {unknown} error why the rows may be incomplete */
 const section = (title, rows, error) =>

@@ -111,6 +111,7 @@ function ofRefusals(all) {
   const list = recent.slice(0, 3).map((r) => {
     const id = r.device.split('/')[0], registration = registrationIdOf(r), more = [sentence(r.reason), ` The last attempt was ${seconds(now() - ms(r.time))} ago.`];
     if (registration !== undefined) return { tone: 'bad', fact: `Device ${registration} could not register.`, more, to: href('provisioning', 'refused'), link: 'View refused attempts', next: ['refusals', r.device] };
+    if (r.device.startsWith('login ')) return { tone: 'bad', fact: `The hub rejected a client of the ${r.device}.`, more, next: ['refusals'] };
     return { tone: 'bad', fact: `The hub rejected ${r.device ? `device ${r.device}` : `a client at ${r.address}`}.`, more,
       to: id && href('devices', id), link: 'View device', next: ['refusals', ...(id ? [id] : [])] };
   });
@@ -202,7 +203,7 @@ export function health(signal, changed) {
     const known = hub.value.health && (alarmSummary.value.value || !may('alarm_summary'));
     return h('section', { class: 'sheet health', 'aria-label': 'Health' },
       h('h2', {}, problems ? `${counted(problems, 'problem')} ${problems === 1 ? 'needs' : 'need'} attention` : known ? 'No problems found' : 'Health'),
-      h('ul', {}, [...errors, ...warnings, ...neutral, ...good].map((f) => h('li', { class: f.tone },
+      h('ul', {}, [...errors, ...warnings, ...neutral, ...good].map((f) => h('li', { key: f.to, class: f.tone },
         h('div', {}, h('p', {}, f.fact), f.more && h('p', { class: 'more' }, f.more), f.to && h('a', { href: f.to }, f.link), f.next && command(...f.next))))));
   };
 }
