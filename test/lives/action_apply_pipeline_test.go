@@ -233,7 +233,7 @@ func queryOf(p model.Pipeline) string {
 }
 
 func lengthOf(d time.Duration) string {
-	if d >= day {
+	if d%day == 0 {
 		return fmt.Sprintf("(day, %d)", d/day)
 	}
 	return fmt.Sprintf("(minute, %d)", d/time.Minute)

@@ -15,6 +15,11 @@ func (resetCounter) pick(d *dice) []action {
 }
 
 func (a resetCounter) do(l *life) {
+	// A counter that restarts again after one reading looks like a spike, which earns a remark.
+	if l.isFaultless() && len(l.fleet.resets[a.Device]) > 0 {
+		return
+	}
+
 	l.note("the counter of %s restarts", a.Device)
 	l.fleet.resets[a.Device] = append(l.fleet.resets[a.Device], time.Now())
 }

@@ -40,7 +40,9 @@ func actionKinds() []actionKind {
 		{"upload", 10, upload{}},
 		{"routine", 4, routine{}},
 		{"repeat", 2, repeat{}},
+		{"replay", 6, replay{}},
 		{"reset-counter", 2, resetCounter{}},
+		{"glitch", 4, glitch{}},
 		{"firmware", 1, firmware{}},
 
 		// The owner.

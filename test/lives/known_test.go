@@ -18,7 +18,6 @@ func knownFaults() []knownFault {
 	return []knownFault{
 		// Warnings that nobody can act on.
 		{"silence-is-a-remark", counterRemark("because of a gap")},
-		{"counter-restart-is-a-remark", counterRemark("counted as a restart from zero")},
 		{"waiting-edit-is-a-remark", waitingEditIsARemark},
 		{"table-warns-of-its-beginning", tableWarnsOfItsBeginning},
 	}

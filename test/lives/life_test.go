@@ -104,6 +104,7 @@ func live(s story.Story, o lifeOptions, report func(verdict)) {
 	l.note("after the last action, the open windows close")
 	l.letWindowsClose()
 	rest{Files: l.Nodes == 1}.do(l)
+	l.checkCounters()
 	l.checkQuiet()
 	l.end(nil)
 }

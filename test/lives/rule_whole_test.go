@@ -154,7 +154,11 @@ func (l *life) isRowOf(row storedReading, r model.Reading) bool {
 	}
 
 	due := r.Edit(l.model.Due(r))
-	return row.Measured.Equal(due.Time) && numberOf(row.Energy) == due.Get(l.model.Type.Field)
+	hasTime := row.Measured.Equal(due.Time)
+	if r.Import == "" && due.Time.Equal(r.Delivered) { // no driver has given the reading a time
+		hasTime = r.MayHaveArrivedAt(row.Measured)
+	}
+	return hasTime && numberOf(row.Energy) == due.Get(l.model.Type.Field)
 }
 
 func numberOf(n *int) model.Number {

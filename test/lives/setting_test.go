@@ -27,6 +27,7 @@ type setting struct {
 	Log        string        `required:"true" oneof:"embedded separate"`
 	Retention  time.Duration `required:"true"` // of the log
 	Keep       time.Duration `required:"true"` // of the history
+	Broker     bool          // mqtt.broker, which only bridges need
 }
 
 func (s setting) validate() error {
@@ -53,10 +54,11 @@ func pickSetting(d *dice, nodes int) setting {
 	if nodes > 1 || d.chance(5) {
 		s.Log = "separate"
 	}
+	s.Broker = d.chance(3)
 
 	// The hub warns about a log that is shorter than a window with its HOLD.
 	if s.isFaultless() {
-		s.Retention = max(s.Retention, 2*model.Hold+3*day)
+		s.Retention = max(s.Retention, (model.Lookback + 2*day).Round(day))
 	}
 	return s
 }

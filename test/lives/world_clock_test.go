@@ -6,6 +6,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/gemello/gemello/test/lives/model"
 	"github.com/gemello/gemello/test/lives/story"
 )
 
@@ -59,9 +60,10 @@ func (l *life) pass(d time.Duration) {
 	began := time.Now()
 	elapse(time.Second)
 
-	// Repairs are due at once, or when the open windows have closed. They must not lose their input meanwhile.
-	allClosed := began.Add(longestWindow + time.Hour)
-	mayRepair := d > day && l.model.HasChangedSince(began.Add(-2*longestWindow))
+	// Repairs are due at once, or when the windows that a reading affects have closed. They must not lose their input meanwhile.
+	const affects = max(longestWindow, model.Lookback+day)
+	allClosed := began.Add(affects + time.Hour)
+	mayRepair := d > day && l.model.HasChangedSince(began.Add(-longestWindow-affects))
 
 	for size := historyLag; time.Until(end) > 0; size = min(max(l.Retention*2/5, time.Since(began)), longestLeap) {
 		isFirst := size == historyLag

@@ -36,11 +36,12 @@ type fleet struct {
 	member   string // in which the firmware sends the energy
 	messages int
 	last     map[string]model.Message
-	resets   map[string][]time.Time // when each counter has restarted
+	retained map[string]retainedMessage // by the bridges
+	resets   map[string][]time.Time     // when each counter has restarted
 }
 
 func newFleet() fleet {
-	return fleet{member: model.OldMember, last: map[string]model.Message{}, resets: map[string][]time.Time{}}
+	return fleet{member: model.OldMember, last: map[string]model.Message{}, retained: map[string]retainedMessage{}, resets: map[string][]time.Time{}}
 }
 
 // measure returns a device's message about a time.
@@ -92,15 +93,19 @@ func (l *life) canSend(device string) bool {
 	return exists || isSensor(device)
 }
 
+// ensureDevice tells the model that the next message creates its sensor, unless the device exists.
+func (l *life) ensureDevice(id string) {
+	if _, exists := l.model.Devices[id]; !exists {
+		l.endTrouble() // so that the model knows when the sensor is created
+		l.model.CreateDevice(id, sensorSite, time.Now())
+	}
+}
+
 // deliver publishes messages of one device, and repeats each until the hub acknowledges it.
 func (l *life) deliver(messages ...model.Message) {
 	var conn net.Conn
 	for _, m := range messages {
-		if _, exists := l.model.Devices[m.Device]; !exists {
-			l.endTrouble() // so that the model knows when the sensor is created
-			l.model.CreateDevice(m.Device, sensorSite, time.Now())
-		}
-
+		l.ensureDevice(m.Device)
 		l.insist(func() (err error) {
 			if conn == nil {
 				if conn, err = l.connect(l.nextNode(), m.Device); err != nil {
@@ -123,6 +128,10 @@ func (l *life) deliver(messages ...model.Message) {
 
 // connect signs a device or its gateway in, over MQTT with TLS.
 func (l *life) connect(n *node, device string) (net.Conn, error) {
+	return l.connectAt(rawmqtt.V311, n, device)
+}
+
+func (l *life) connectAt(level byte, n *node, device string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), answerWithin)
 	defer cancel()
 	plain, err := l.outside.DialContext(ctx, "tcp", n.ip()+":8883")
@@ -137,7 +146,7 @@ func (l *life) connect(n *node, device string) (net.Conn, error) {
 	plain.SetDeadline(time.Now().Add(answerWithin))
 
 	var code byte
-	if _, err = conn.Write(rawmqtt.Connect{ClientID: device, User: device, Password: deviceKey}.Encode()); err == nil {
+	if _, err = conn.Write(rawmqtt.Connect{Level: level, ClientID: device, User: device, Password: deviceKey}.Encode()); err == nil {
 		code, _, err = rawmqtt.ReadConnack(conn, 0)
 	}
 	if err == nil && code != 0 {
@@ -151,21 +160,15 @@ func (l *life) connect(n *node, device string) (net.Conn, error) {
 }
 
 // publish sends a message once, and tells the model whether the hub has acknowledged it.
-func (l *life) publish(conn net.Conn, m model.Message) error {
-	topic, body := "meters/"+m.Device, jsonOf(bodyOf(m))
-	l.note("%s publishes %s, measured at %s", m.Device, body, m.Measured.Format(time.DateTime))
+func (l *life) publish(conn net.Conn, m model.Message) error { return l.publishWith(conn, m, 0) }
+
+func (l *life) publishWith(conn net.Conn, m model.Message, flags byte) error {
+	l.note("%s publishes %s, measured at %s", m.Device, jsonOf(bodyOf(m)), m.Measured.Format(time.DateTime))
 	l.fleet.last[m.Device] = m
 
-	conn.SetDeadline(time.Now().Add(answerWithin))
-	_, err := conn.Write(rawmqtt.Publish{Flags: rawmqtt.QoS1, ID: 1, Topic: topic, Body: body}.Encode(0))
-	if err == nil {
-		var answer rawmqtt.Packet
-		if answer, err = rawmqtt.Read(conn); err == nil {
-			_, _, err = answer.Puback()
-		}
-	}
-
-	l.model.Deliver(model.Reading{Message: m, Delivered: time.Now(), Raw: true, Unsure: err != nil})
+	sent := time.Now()
+	err := exchange(conn, m, flags)
+	l.model.Deliver(model.Reading{Message: m, Sent: sent, Delivered: time.Now(), Raw: true, Unsure: err != nil})
 	if err != nil {
 		l.note("the hub has not acknowledged %s", m.ID)
 		return fmt.Errorf("%s gets no acknowledgement: %w", m.Device, err)
@@ -173,8 +176,26 @@ func (l *life) publish(conn net.Conn, m model.Message) error {
 	return nil
 }
 
+// exchange sends a message with QoS 1, and reads its acknowledgement.
+func exchange(conn net.Conn, m model.Message, flags byte) error {
+	conn.SetDeadline(time.Now().Add(answerWithin))
+	packet := rawmqtt.Publish{Flags: rawmqtt.QoS1 | flags, ID: 1, Topic: "meters/" + m.Device, Body: jsonOf(bodyOf(m))}
+	if _, err := conn.Write(packet.Encode(0)); err != nil {
+		return err
+	}
+
+	answer, err := rawmqtt.Read(conn)
+	if err == nil {
+		_, _, err = answer.Puback()
+	}
+	return err
+}
+
 func (l *life) createGateway() {
 	l.run(gemello("device", "create", gateway, "--primary-key", deviceKey, "--secondary-key", deviceKey))
 	l.run(gemello("mqtt", "sensors", "apply", "meters", "--via", gateway, "--template", "meters/{deviceId}",
 		"--create", "10", "--tag", "kind=meter", "--tag", "site="+sensorSite))
+	if l.Broker {
+		l.run(gemello("mqtt", "allow", "--devices", "*", "--publish", "meters/#"))
+	}
 }

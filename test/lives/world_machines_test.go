@@ -123,6 +123,7 @@ func (l *life) configOf(n *node) *config.Config {
 	c.TLS.Cert, c.TLS.Key = l.path(certificateFile), l.path(keyFile)
 	c.Secrets.Key = strings.Repeat("6b", config.HubKeyBytes)
 	c.MQTT.Generic = true
+	c.MQTT.Broker = l.Broker
 	c.Routing.PrivateWebhooks = true
 	c.Files.KeepFree = 1 << 20
 

@@ -161,3 +161,18 @@ func TestARestoreUndoesTheOwnersChangesButNotTheMeasurements(t *testing.T) {
 		t.Errorf("hourly has %s, want %s from a lost reading", got, want)
 	}
 }
+
+func TestCountersSkipGlitches(t *testing.T) {
+	for want, readings := range map[int][]int{
+		43: {30, 31, 0, 32, 72, 73}, 3: {500, 501, 420, 502, 503}, 4: {100, 101, 90000, 104}, 5: {500, 501, 2, 4}, 20: {731, 741, 700, 710},
+		2: {500, 0, 0, 502}, 6: {500, 2, 9999, 6},
+	} {
+		var s stretch
+		for i, n := range readings {
+			s = append(s, counterValue{hour(float64(i)), n})
+		}
+		if got := s.total(); got != want {
+			t.Errorf("%v: got %d, want %d", readings, got, want)
+		}
+	}
+}

@@ -14,8 +14,11 @@ const (
 
 // The durations in the query of [Used].
 const (
-	Hold         = 2 * Day
+	Hold         = 36 * time.Hour
 	RepeatWithin = 10 * time.Minute
+
+	// Lookback is how long before a reading of a counter the readings can be that affect its step.
+	Lookback = 3 * Hold
 )
 
 // Pipeline is the definition of a pipeline.
@@ -61,7 +64,7 @@ func (p Pipeline) ReadsField() bool { return p.Name == Hourly || p.Name == Sites
 // Input returns the event times that can affect the rows of a window.
 func (p Pipeline) Input(window Span) Span {
 	if p.Name == Used {
-		window.From = window.From.Add(-Hold - RepeatWithin)
+		window.From = window.From.Add(-Lookback - RepeatWithin)
 	}
 	return window
 }

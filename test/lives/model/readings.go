@@ -76,6 +76,7 @@ type Message struct {
 // Reading is one delivery of a message.
 type Reading struct {
 	Message
+	Sent      time.Time // the message has arrived between this time and Delivered
 	Delivered time.Time // when the hub acknowledged the message or the import
 	Import    string    // the ID of the import, or empty if the device has sent the message
 	Raw       bool      // whether drivers read the message; only an import can bypass them
@@ -120,6 +121,11 @@ func (r Reading) twinTime() time.Time {
 		return r.Measured
 	}
 	return r.Delivered
+}
+
+// MayHaveArrivedAt reports whether the hub can have given the reading that time of arrival, which has whole milliseconds.
+func (r Reading) MayHaveArrivedAt(t time.Time) bool {
+	return !t.Before(r.Sent.Truncate(time.Millisecond)) && !t.After(r.Delivered)
 }
 
 // Exists reports whether the hub should still have the reading.

@@ -71,37 +71,3 @@ func (h *Hub) inOrder() []Reading {
 	slices.SortStableFunc(readings, func(a, b Reading) int { return h.Due(a).Time.Compare(h.Due(b).Time) })
 	return readings
 }
-
-// step is what one reading adds to the increase of a counter.
-type step struct {
-	device   string
-	at       time.Time
-	increase int
-}
-
-func (h *Hub) counterSteps() (steps []step) {
-	counted := map[string]time.Time{} // by message
-	previous := map[string]Reading{}  // by device
-
-	for _, r := range h.inOrder() {
-		at := h.Due(r).Time
-		if first, ok := counted[r.ID]; ok && at.Sub(first) <= RepeatWithin {
-			continue
-		}
-		counted[r.ID] = at
-
-		s := step{device: r.Device, at: at}
-		before, ok := previous[r.Device]
-		switch drop := before.Counter - r.Counter; {
-		case !ok || at.Sub(h.Due(before).Time) > Hold: // no earlier value is valid
-		case drop*10 > before.Counter: // the counter has restarted from zero
-			s.increase = r.Counter
-		default:
-			s.increase = -drop
-		}
-
-		previous[r.Device] = r
-		steps = append(steps, s)
-	}
-	return steps
-}
