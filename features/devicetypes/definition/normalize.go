@@ -84,7 +84,7 @@ func (f *Field) normalize() (key string, err error) {
 	case f.Name == "" || len(f.Name) > MaxText || f.Name != strings.TrimSpace(f.Name) || strings.ContainsFunc(f.Name, printable.Hides):
 		return "", fmt.Errorf("the name of a field needs 1 to %d visible characters", MaxText)
 	case sql.IsBuiltin(f.Name):
-		return "", errors.New("a field cannot have the name of a built-in column; choose another name, and read the member with select")
+		return "", fmt.Errorf("a field cannot have the name of a built-in column; choose another name, and select it as payload.[%s]", f.Name)
 	case !slices.Contains([]Kind{Number, Integer, Boolean, Text, Point}, f.Kind):
 		return "type", fmt.Errorf("%.40q is not a type; use number, integer, boolean, text or point", f.Kind)
 	case len(f.Label) > MaxText:

@@ -65,7 +65,7 @@ func TestAMistakeIsNamedWithItsLine(t *testing.T) {
 		{"max: 80", "max: -50", "min: -40 is greater than max"},
 		{"max: 80", "max: .inf", "finite"},
 		{"max: 80", "max: hot", "max: expected a number"},
-		{`"null": text`, "DeviceID: text", "t.yaml:6: field \"DeviceID\": a field cannot have the name of a built-in column"},
+		{`"null": text`, "DeviceID: text", "t.yaml:6: field \"DeviceID\": a field cannot have the name of a built-in column; choose another name, and select it as payload.[DeviceID]"},
 		{`"null": text`, "$time: text", "built-in column"},
 		{`"null": text`, "Temperature: text", "already has a field temperature"},
 		{"desired.room.target", "target", "write desired.PROPERTY"},
