@@ -122,7 +122,7 @@ func (t *Table) Settle(p Piece, g *Guard, found recompute.Findings, now windows.
 	}
 
 	if p.PresentTwins {
-		t.doubtFormerTwins(found.Kept, now)
+		t.doubtFormerTwins(found, now)
 	}
 
 	// An incomplete row is in the set however it came to be written.
@@ -139,12 +139,16 @@ func (t *Table) Settle(p Piece, g *Guard, found recompute.Findings, now windows.
 
 // doubtFormerTwins makes the rows outdated that a repair with the present twins has kept. The owner has said that
 // their twins were wrong, so they cannot be final.
-func (t *Table) doubtFormerTwins(kept doubts.Set, now windows.Tick) {
+func (t *Table) doubtFormerTwins(found recompute.Findings, now windows.Tick) {
 	if t.Output == nil || !t.Output.ReadsTwins() {
 		return
 	}
 
-	outdated := kept.Without(t.Entries.Where(doubts.Entry.IsOpen)).Changed(func(e *doubts.Entry) {
+	// An accepted window can lack its row. The owner has agreed to that under the former twins.
+	accepted := t.Entries.Where(doubts.Entry.IsAccepted)
+	missing := found.Lacking.Common(accepted).Without(found.Kept).Without(found.Written)
+
+	outdated := slices.Concat(found.Kept, missing).Without(t.Entries.Where(doubts.Entry.IsOpen)).Changed(func(e *doubts.Entry) {
 		e.State, e.Cause, e.Since = doubts.Outdated, reasons.Reason{Code: reasons.FormerTwins}, now
 	})
 	t.set(slices.Concat(t.Entries, outdated))

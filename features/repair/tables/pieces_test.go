@@ -142,6 +142,20 @@ func TestARowThatKeepsItsFormerTwinsIsOutdated(t *testing.T) {
 	}
 }
 
+func TestAnAcceptedMissingRowIsInDoubtAgainIfItCannotGetThePresentTwins(t *testing.T) {
+	table := newTable()
+	table.Follow(outputOf("$tags.site"))
+	table.Add(at("", 1, 2), because(reasons.InputLost), now)
+	table.Accept(nil, now)
+
+	// The later windows lack input too, but nothing says that they should have rows.
+	lacking := at("", 1, 4).Changed(func(e *doubts.Entry) { e.Obstacle = because(reasons.LostToExpiry) })
+	found := recompute.Findings{Computed: span(1, 4), Lacking: lacking}
+
+	table.Settle(Piece{Repair: Range, PresentTwins: true}, table.BeginPiece(Range), found, now)
+	expect(t, table.Entries.Where(doubts.Entry.IsOpen), "1-2 outdated former-twins lost-to-expiry")
+}
+
 func TestAnAcceptedLossStaysAcceptedWhileItsRowIsMarked(t *testing.T) {
 	table := newTable()
 	table.Add(at("a", 1, 2), because(reasons.InputLost), now)
