@@ -26,6 +26,7 @@ type exactBackup struct {
 type madeBackup struct {
 	number     int
 	model      *model.Hub
+	posted     map[position]string // what the webhook had got
 	made       time.Time
 	partitions int
 }
@@ -115,7 +116,7 @@ func (l *life) startBackup(published <-chan struct{}) {
 	for i, r := range backedUp.Readings {
 		backedUp.Readings[i].Unsure = r.Unsure || (r.Import == "" && !r.Delivered.Before(began))
 	}
-	taken <- madeBackup{model: backedUp, made: made, partitions: l.Partitions}
+	taken <- madeBackup{model: backedUp, posted: l.webhook.snapshot(), made: made, partitions: l.Partitions}
 }
 
 // paceBackup runs in the node, between the pieces of a backup.
@@ -177,6 +178,7 @@ func (a exactRestore) do(l *life) {
 	l.run(gemello("restore", l.path("backups"), "--at", strconv.Itoa(b.number), "--data", n.dir))
 	l.Partitions = b.partitions
 	l.model = l.model.Resumed(b.model, model.Span{From: b.made, To: time.Now()})
+	l.webhook.setBack(b.posted)
 	l.startNode(n)
 	l.awaitReady()
 	l.confirmReadings()

@@ -4,6 +4,7 @@ package lives
 
 import (
 	"encoding/json"
+	"maps"
 	"net/http"
 	"sync"
 )
@@ -50,4 +51,17 @@ func (w *webhook) rowAt(p position) string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.posted[p]
+}
+
+func (w *webhook) snapshot() map[position]string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return maps.Clone(w.posted)
+}
+
+// setBack forgets the posts since a snapshot. They are from a log that is gone, whose positions had other rows.
+func (w *webhook) setBack(snapshot map[position]string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.posted = maps.Clone(snapshot)
 }
