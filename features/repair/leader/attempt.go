@@ -67,6 +67,12 @@ func (a *attempt) skips(topic, device string, ends windows.Span) bool {
 	return guard != nil && guard.Skips(device, ends)
 }
 
+// joins implements [recompute.Piece.Joins].
+func (a *attempt) joins(topic, device string, ends windows.Span) bool {
+	guard := a.guards[topic]
+	return guard != nil && guard.Joins(device, ends)
+}
+
 // run computes the piece, and stores the outcome. It returns an error only if the step was interrupted, or
 // the term has ended.
 func (a *attempt) run(ctx context.Context) error {
@@ -158,7 +164,7 @@ func (a *attempt) compute(step context.Context) (none recompute.Outcome, err err
 
 	piece := recompute.Piece{
 		Ends: p.Ends, Devices: p.Devices, Requested: p.Request != nil, Closed: a.closure.Closed, More: p.More,
-		Counted: p.Counted, Skips: a.skips, DryRun: p.DryRun, Careful: p.Careful(), Force: p.Force,
+		Counted: p.Counted, Skips: a.skips, Joins: a.joins, DryRun: p.DryRun, Careful: p.Careful(), Force: p.Force,
 	}
 	options := a.options(place)
 	began := time.Now()

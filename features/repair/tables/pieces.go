@@ -78,6 +78,12 @@ func (g *Guard) Skips(device string, ends windows.Span) bool {
 	return isFrozen || g.awaitingIndex.Overlaps(device, ends)
 }
 
+// Joins reports whether the piece may write some windows of a device that together replace an earlier row, although it
+// skips a part of them. A row is replaced whole or not at all, so the accepted part would block the remedy forever.
+func (g *Guard) Joins(device string, ends windows.Span) bool {
+	return g.wantedIndex.Overlaps(device, ends) && !g.awaitingIndex.Overlaps(device, ends)
+}
+
 // Settle removes the windows that a finished piece has computed, and adds what it has found out.
 func (t *Table) Settle(p Piece, g *Guard, found recompute.Findings, now windows.Tick) {
 	covered := doubts.Set{{Ends: found.Computed}}

@@ -125,7 +125,8 @@ func (r *repair) compare(p *pair) error {
 	out := t.outputs[label.Branch]
 	id := r.deviceOf(out, label)
 	end := windows.Instant(label.End)
-	if r.skips(t, id, end) {
+	fillsJoined := !p.exists() && t.joined.Overlaps(id, end)
+	if r.skips(t, id, end) && !fillsJoined {
 		return nil
 	}
 

@@ -264,6 +264,32 @@ func (r *repair) deviceOfEarlier(t *topic, label *rowid.Label) (device string) {
 	return device
 }
 
+// deviceOfSuccessors returns the device of the output's rows that replace an earlier row, or "".
+func (r *repair) deviceOfSuccessors(out *output, label *rowid.Label) string {
+	if out.deviceKey < 0 {
+		return ""
+	}
+	return r.deviceOfEarlier(out.topic, label)
+}
+
+// joins reports whether the piece may add all successors of an earlier row.
+func (r *repair) joins(out *output, device string, successors windows.Span) bool {
+	if out.deviceKey >= 0 && device == "" { // the doubt of one device must not end the accept of another
+		return false
+	}
+	return r.piece.Joins != nil && r.piece.Joins(out.topic.name, device, successors)
+}
+
+// noteJoined adds the successors of an earlier row to a set, if the piece would otherwise skip some of them.
+func (r *repair) noteJoined(t *topic, label *rowid.Label, joined *doubts.Builder) {
+	for _, out := range t.outputs {
+		device, ends := r.deviceOfSuccessors(out, label), out.successors(label)
+		if r.skips(t, device, ends) && r.joins(out, device, ends) {
+			joined.Add(device, ends, doubts.Doubt{})
+		}
+	}
+}
+
 // mayForce reports whether the owner's consent withdraws an incomplete earlier row, although a sink may have a complete
 // version that has counted lost late readings. The same consent withdraws such a version from the table.
 //
@@ -300,11 +326,8 @@ func (r *repair) obstacleTo(t *topic, earlier *row) *obstacle {
 			return &obstacle{cause: causeOf(missingInput, reasons.OpenSuccessor)}
 		}
 
-		device := ""
-		if out.deviceKey >= 0 {
-			device = r.deviceOfEarlier(t, &earlier.label)
-		}
-		if r.skips(t, device, ends) { // the successors would cover only a part of the row
+		device := r.deviceOfSuccessors(out, &earlier.label)
+		if r.skips(t, device, ends) && !r.joins(out, device, ends) { // the successors would cover only a part of the row
 			return &obstacle{cause: causeOf(missingInput, reasons.OtherShape)}
 		}
 		if o := out.obstacles.find(device, ends, forbids); o != nil {
@@ -333,8 +356,15 @@ func (r *repair) withdrawEarlier() error {
 			return err
 		}
 
+		joined := doubts.Builder{Grid: t}
 		err := r.eachEarlier(t, r.ends, func(record *history.Row, label *rowid.Label) error {
-			if label == nil || label.Loose || label.Withdrawn {
+			if label == nil || label.Loose {
+				return nil
+			}
+
+			// A crash can have come between a withdrawal and its successors. A row that is kept still blocks them.
+			r.noteJoined(t, label, &joined)
+			if label.Withdrawn {
 				return nil
 			}
 
@@ -343,6 +373,7 @@ func (r *repair) withdrawEarlier() error {
 		if err != nil {
 			return err
 		}
+		t.joined = joined.Set().Index()
 	}
 	return nil
 }

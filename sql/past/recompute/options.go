@@ -39,6 +39,9 @@ type Piece struct {
 	// Skips reports whether the piece must leave alone any of some windows of a result topic. The device is "" for
 	// a row of several devices. Skips may be nil.
 	Skips func(topic, device string, ends windows.Span) bool
+	// Joins reports whether the piece may add all successors of an earlier row, although Skips has some of them.
+	// Joins may be nil.
+	Joins func(topic, device string, successors windows.Span) bool
 	// DryRun says that the caller writes none of the changes.
 	DryRun bool
 	// Careful keeps a row that would be withdrawn, or lose a value.

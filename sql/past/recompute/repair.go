@@ -66,6 +66,8 @@ type topic struct {
 	surveyed bool      // its outputs have the obstacles that earlier rows cause
 
 	kept, marked, written doubts.Builder // see [Findings]
+
+	joined doubts.Index // the skipped windows whose missing rows may be added; see [Piece.Joins]
 }
 
 // NextEnd implements [doubts.Grid].
