@@ -1,7 +1,6 @@
 package alarmcmd
 
 import (
-	"bufio"
 	"context"
 	"encoding/json"
 	"errors"
@@ -56,7 +55,7 @@ func (f *alarmFilter) checkRuleExists(ctx context.Context, c *cli.AdminClient) e
 func noteHiddenAlarms(ctx context.Context, f *cli.AdminFlags, c *cli.AdminClient) {
 	var session struct{ Devices string }
 	if !f.JSON && c.Call(ctx, http.MethodGet, "/session", nil, nil, nil, &session) == nil && session.Devices != "" {
-		fmt.Fprintln(f.App.Stderr, "note: you see only the alarms and rules that belong to your devices")
+		cli.PrintWrapped(f.App.Stderr, "note: you see only the alarms and rules that belong to your devices\n")
 	}
 }
 
@@ -111,7 +110,7 @@ func newAlarmListCmd(a *cli.App) *cobra.Command {
 
 // listAlarms prints the alarms of all pages, and returns their number.
 func listAlarms(ctx context.Context, f *cli.AdminFlags, c *cli.AdminClient, pages client.Pages) (n int, err error) {
-	out := bufio.NewWriter(f.App.Stdout) // a table is written cell by cell
+	out := cli.NewBuffer(f.App.Stdout) // a table is written cell by cell
 	w := cli.NewTable(out)
 	err = c.Each(ctx, pages, func(raw json.RawMessage) error {
 		if n++; f.JSON {
@@ -161,9 +160,9 @@ func newAlarmEventsCmd(a *cli.App) *cobra.Command {
 				return err
 			}
 			if out.Truncated {
-				fmt.Fprintln(a.Stderr, "note: older events are left out; raise --limit, or narrow the search with --rule, --device or --to")
+				cli.PrintWrapped(a.Stderr, "note: older events are left out; raise --limit, or narrow the search with --rule, --device or --to\n")
 			} else if out.Expired {
-				fmt.Fprintln(a.Stderr, "warning: older events have expired, so this time range may be incomplete; to keep events longer, raise their topic's retention with gemello topic set")
+				cli.PrintWrapped(a.Stderr, "warning: older events have expired, so this time range may be incomplete; to keep events longer, raise their topic's retention with gemello topic set\n")
 			}
 			if len(out.Events) == 0 {
 				noteHiddenAlarms(ctx, f, c)
@@ -176,7 +175,7 @@ func newAlarmEventsCmd(a *cli.App) *cobra.Command {
 }
 
 func printEvents(f *cli.AdminFlags, events []alarm.Event) error {
-	out := bufio.NewWriter(f.App.Stdout)
+	out := cli.NewBuffer(f.App.Stdout)
 	var err error
 	switch {
 	case f.JSON:

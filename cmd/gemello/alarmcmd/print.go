@@ -73,7 +73,7 @@ func printAppliedRule(w io.Writer, out *alarmapi.AppliedRule, dryRun bool) error
 
 func printAlarmRules(a *cli.App, list []alarmapi.RuleStatus) error {
 	if len(list) == 0 {
-		fmt.Fprintln(a.Stderr, "there are no alarm rules; create one with gemello alarm apply")
+		cli.PrintWrapped(a.Stderr, "there are no alarm rules; create one with gemello alarm apply\n")
 		return nil
 	}
 	w := cli.NewTable(a.Stdout)
@@ -98,8 +98,8 @@ func printAlarmRules(a *cli.App, list []alarmapi.RuleStatus) error {
 	if err := w.Flush(); err != nil || notes.Len() == 0 {
 		return err
 	}
-	_, err := fmt.Fprintf(a.Stdout, "\n%s", notes.String())
-	return err
+	cli.PrintWrapped(a.Stdout, "\n%s", notes.String())
+	return nil
 }
 
 // describeCondition says in one line when a rule raises an alarm.

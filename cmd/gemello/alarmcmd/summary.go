@@ -2,7 +2,6 @@ package alarmcmd
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"net/http"
 	"net/url"
@@ -51,7 +50,7 @@ func DeviceAlarms(ctx context.Context, f *cli.AdminFlags, c *cli.AdminClient, id
 	var page alarmapi.Page
 	err := c.Call(ctx, http.MethodGet, "/alarms", url.Values{"device": {id}, "limit": {"1000"}}, nil, nil, &page)
 	if err != nil && !hasNoAlarms(err) {
-		fmt.Fprintf(f.App.Stderr, "warning: cannot list the device's alarms: %s\n", config.OneLine(err.Error()))
+		cli.PrintWrapped(f.App.Stderr, "warning: cannot list the device's alarms: %s\n", config.OneLine(err.Error()))
 	}
 	return page.Alarms
 }

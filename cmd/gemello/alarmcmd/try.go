@@ -110,7 +110,7 @@ func tryRule(ctx context.Context, c *cli.AdminClient, request *tryout.Request) (
 
 func printTriedRule(a *cli.App, out *tryout.Response) error {
 	for _, warning := range out.Warnings {
-		fmt.Fprintf(a.Stderr, "warning: %s\n", config.OneLine(warning))
+		cli.PrintWrapped(a.Stderr, "warning: %s\n", config.OneLine(warning))
 	}
 	w := cli.NewTable(a.Stdout)
 	for i := range out.Events {

@@ -112,7 +112,7 @@ func (f *AdminFlags) WithClient(cmd *cobra.Command, body func(context.Context, *
 		return err
 	}
 	if warnings != "" {
-		fmt.Fprint(f.App.Stderr, warnings)
+		PrintWrapped(f.App.Stderr, "%s", warnings)
 	}
 	return f.printPosition()
 }
@@ -170,7 +170,7 @@ func (f *AdminFlags) noteResponse(h http.Header) {
 		return
 	}
 	for _, w := range warnings { // the last warning may count those that had no room
-		fmt.Fprintln(f.App.Stderr, "warning:", config.OneLine(w.Message))
+		f.App.Warn(config.OneLine(w.Message))
 	}
 }
 

@@ -90,10 +90,10 @@ func (f *AdminFlags) DeleteResource(path string, q url.Values, name string) erro
 	return f.EditAndPrint(f.deletion(path, q, name))
 }
 
-// Warn prints warnings, each on one line.
+// Warn prints warnings, each on one line, which a terminal wraps.
 func (a *App) Warn(warnings ...string) {
 	for _, warning := range warnings {
-		fmt.Fprintln(a.Stderr, "warning:", printable.Text(warning))
+		PrintWrapped(a.Stderr, "warning: %s\n", printable.Text(warning))
 	}
 }
 

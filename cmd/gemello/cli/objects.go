@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"bufio"
 	"context"
 	"encoding/json"
 	"errors"
@@ -46,7 +45,7 @@ func PrintList[T any](l *PagedList, header string, row func(Table, *T)) error {
 		if l.BeforeTable != nil && !l.JSON {
 			l.BeforeTable(ctx, c)
 		}
-		out := bufio.NewWriter(l.App.Stdout) // a table is written cell by cell
+		out := NewBuffer(l.App.Stdout) // a table is written cell by cell
 		w := NewTable(out)
 		all := []json.RawMessage{}
 		if !l.JSON {

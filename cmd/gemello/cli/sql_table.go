@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"bufio"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -58,8 +57,8 @@ func (t *resultTable) add(line []byte) error {
 }
 
 func (t *resultTable) flush() error {
-	out := bufio.NewWriter(t.out)
-	aligned := NewTable(out)
+	out := NewBuffer(t.out)
+	aligned := newTable(out, true)
 	if t.printed {
 		aligned.Printf("\n")
 	}

@@ -9,13 +9,27 @@ import (
 )
 
 // Table aligns columns, which a tab ends, and shows all texts in them by visible.
-type Table struct{ *tabwriter.Writer }
+// On a terminal, no line is wider than the window.
+type Table struct{ aligner }
 
-func NewTable(out io.Writer) Table { return Table{tabwriter.NewWriter(out, 0, 4, 2, ' ', 0)} }
+type aligner interface {
+	io.Writer
+	Flush() error
+}
+
+func NewTable(out io.Writer) Table { return newTable(out, false) }
+
+// newTable returns a table. If headed is set, its first row names the columns, even in small letters.
+func newTable(out io.Writer, headed bool) Table {
+	if columns := TerminalWidth(out); columns > 0 {
+		return Table{&fittedTable{out: out, columns: columns, headed: headed}}
+	}
+	return Table{tabwriter.NewWriter(out, 0, 4, columnGap, ' ', 0)}
+}
 
 // Printf writes like fmt.Fprintf; Flush tells the error.
 func (t Table) Printf(format string, args ...any) {
-	fmt.Fprintf(t.Writer, format, VisibleArgs(args)...)
+	fmt.Fprintf(t, format, VisibleArgs(args)...)
 }
 
 func VisibleArgs(args []any) []any {
@@ -46,6 +60,6 @@ func UnlessEmpty(format, value string) string {
 // WarnOfUnlistedNodes names the nodes that are missing from a list that all nodes contribute to.
 func WarnOfUnlistedNodes(w io.Writer, nodes []string) {
 	for _, node := range nodes {
-		fmt.Fprintf(w, "warning: node %q is not listed, because it did not respond or runs an earlier version\n", node)
+		PrintWrapped(w, "warning: node %q is not listed, because it did not respond or runs an earlier version\n", node)
 	}
 }

@@ -183,7 +183,7 @@ func newHistoryCorrectionsCmd(a *cli.App) *cobra.Command {
 
 func printCorrections(a *cli.App, list *amend.List) error {
 	if list.Omitted > 0 {
-		fmt.Fprintf(a.Stderr, "%d older corrections are not listed; to see them, add --device\n", list.Omitted)
+		cli.PrintWrapped(a.Stderr, "%d older corrections are not listed; to see them, add --device\n", list.Omitted)
 	}
 
 	w := cli.NewTable(a.Stdout)

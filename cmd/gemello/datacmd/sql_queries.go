@@ -45,7 +45,7 @@ func newSQLListCmd(a *cli.App) *cobra.Command {
 		return f.CallAndPrint(call, func() error {
 			cli.WarnOfUnlistedNodes(a.Stderr, list.MissingNodes)
 			if list.Omitted > 0 {
-				fmt.Fprintf(a.Stderr, "warning: the list is too long, and omits %d of the waiting queries\n", list.Omitted)
+				cli.PrintWrapped(a.Stderr, "warning: the list is too long, and omits %d of the waiting queries\n", list.Omitted)
 			}
 			return printQueries(a.Stdout, list.Queries)
 		})

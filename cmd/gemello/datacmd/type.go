@@ -106,7 +106,7 @@ func newTypeListCmd(a *cli.App) *cobra.Command {
 			for _, t := range out.Types {
 				w.Printf("%s\t%d\t%d\t%d\t%s\t%s\n", t.Name, t.Priority, len(t.Fields), t.Drivers, t.Updated.Format(time.RFC3339), t.Devices)
 				if t.Error != "" {
-					fmt.Fprintln(a.Stderr, "warning:", printable.Text(t.Error))
+					cli.PrintWrapped(a.Stderr, "warning: %s\n", printable.Text(t.Error))
 				}
 			}
 			return w.Flush()

@@ -3,7 +3,6 @@ package datacmd
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"io"
 	"strconv"
 	"strings"
@@ -31,10 +30,10 @@ func newTypeShowCmd(a *cli.App) *cobra.Command {
 			return f.PrintJSON(d)
 		}
 		if missing := d.Usage.MissingNodes; len(missing) > 0 {
-			fmt.Fprintf(a.Stderr, "warning: the counts lack the nodes that did not answer: %s\n", strings.Join(missing, ", "))
+			cli.PrintWrapped(a.Stderr, "warning: the counts lack the nodes that did not answer: %s\n", strings.Join(missing, ", "))
 		}
 		for _, warning := range d.Warnings {
-			fmt.Fprintln(a.Stderr, "warning:", warning)
+			cli.PrintWrapped(a.Stderr, "warning: %s\n", warning)
 		}
 		return printType(a.Stdout, d, c.Links(ctx, resource.Type.Named(d.Name)))
 	})

@@ -93,12 +93,12 @@ func newTwinPeriodsCmd(a *cli.App) *cobra.Command {
 func printPeriods(a *cli.App, all *amend.Periods) error {
 	err := printPeriodTable(a, all.Periods)
 	for _, earlier := range all.Earlier {
-		fmt.Fprintf(a.Stdout, "\nan earlier device had this ID, and the readings that were stored before %s have its tags:\n", earlier.Replaced.Format(time.RFC3339))
+		cli.PrintWrapped(a.Stdout, "\nan earlier device had this ID, and the readings that were stored before %s have its tags:\n", earlier.Replaced.Format(time.RFC3339))
 		err = cmp.Or(err, printPeriodTable(a, earlier.Periods))
 	}
 
 	for _, note := range all.Notes {
-		fmt.Fprintln(a.Stdout, printable.Text(note))
+		cli.PrintWrapped(a.Stdout, "%s\n", printable.Text(note))
 	}
 	return err
 }

@@ -73,7 +73,7 @@ func warnWithoutCA(ctx context.Context, f *cli.AdminFlags, cmd *cobra.Command, c
 	var list certificateapi.CAs
 	// The change has succeeded, so a failure of this request is not worth reporting.
 	if c.Call(ctx, http.MethodGet, deviceCAPath, nil, nil, nil, &list) == nil && len(list.CAs) == 0 {
-		fmt.Fprintf(f.App.Stderr, "warning: the hub has no CA for devices, so it cannot issue certificates yet; run \"gemello ca create%s\"\n", f.SameNode(cmd))
+		cli.PrintWrapped(f.App.Stderr, "warning: the hub has no CA for devices, so it cannot issue certificates yet; run \"gemello ca create%s\"\n", f.SameNode(cmd))
 	}
 }
 
@@ -110,7 +110,7 @@ func newCAShowCmd(a *cli.App) *cobra.Command {
 
 func printCAWarnings(a *cli.App, warnings []string) {
 	for _, w := range warnings {
-		fmt.Fprintf(a.Stderr, "warning: %s\n", config.OneLine(w))
+		cli.PrintWrapped(a.Stderr, "warning: %s\n", config.OneLine(w))
 	}
 }
 

@@ -1,7 +1,6 @@
 package topiccmd
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"errors"
@@ -86,7 +85,7 @@ func newMQTTClientsCmd(a *cli.App) *cobra.Command {
 			case len(args) > 0 || *device+*user+*login+*state != "":
 				fmt.Fprintln(a.Stderr, "no clients match")
 			default:
-				fmt.Fprintln(a.Stderr, "the broker has no clients; gemello refusals shows the clients that could not sign in")
+				cli.PrintWrapped(a.Stderr, "the broker has no clients; gemello refusals shows the clients that could not sign in\n")
 			}
 			return err
 		})
@@ -96,7 +95,7 @@ func newMQTTClientsCmd(a *cli.App) *cobra.Command {
 
 // listMQTTClients prints up to limit clients, or all if limit is 0, and returns their number.
 func listMQTTClients(ctx context.Context, f *cli.AdminFlags, c *cli.AdminClient, q url.Values, limit int) (n int, err error) {
-	out := bufio.NewWriter(f.App.Stdout)
+	out := cli.NewBuffer(f.App.Stdout)
 	w := cli.NewTable(out)
 	var missing []string
 	for {
@@ -126,7 +125,7 @@ func listMQTTClients(ctx context.Context, f *cli.AdminFlags, c *cli.AdminClient,
 	}
 	err = errors.Join(err, w.Flush(), out.Flush())
 	if slices.Sort(missing); len(missing) > 0 {
-		fmt.Fprintf(f.App.Stderr, "warning: some clients or their details are missing, because these nodes did not answer: %s\n", printable.Text(strings.Join(slices.Compact(missing), ", ")))
+		cli.PrintWrapped(f.App.Stderr, "warning: some clients or their details are missing, because these nodes did not answer: %s\n", printable.Text(strings.Join(slices.Compact(missing), ", ")))
 	}
 	return n, err
 }

@@ -106,10 +106,10 @@ func newMQTTRulesCmd(a *cli.App) *cobra.Command {
 			}
 			for _, r := range list.Rules {
 				if r.Problem != "" {
-					fmt.Fprintln(a.Stderr, config.OneLine(fmt.Sprintf("warning: the rule %s has no effect: %s", r.ID, r.Problem)))
+					cli.PrintWrapped(a.Stderr, "%s\n", config.OneLine(fmt.Sprintf("warning: the rule %s has no effect: %s", r.ID, r.Problem)))
 				}
 			}
-			fmt.Fprintln(a.Stderr, "without a rule, a device may use", config.OneLine(strings.Join(list.Defaults, " ")))
+			cli.PrintWrapped(a.Stderr, "without a rule, a device may use %s\n", config.OneLine(strings.Join(list.Defaults, " ")))
 			return nil
 		})
 	}

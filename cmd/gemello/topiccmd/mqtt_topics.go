@@ -1,7 +1,6 @@
 package topiccmd
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -77,9 +76,9 @@ func newMQTTTopicsCmd(a *cli.App) *cobra.Command {
 					return err
 				}
 			case v.printed == 0 && !v.JSON:
-				fmt.Fprintln(a.Stderr, "there is no retained or recent message that matches; add --follow to wait for one")
+				cli.PrintWrapped(a.Stderr, "there is no retained or recent message that matches; add --follow to wait for one\n")
 				if v.filter != "" && !strings.ContainsAny(v.filter, "+#") {
-					fmt.Fprintln(a.Stderr, "note: this filter matches only one topic; use + for any one level and # for all further levels, as in 'stat/#'")
+					cli.PrintWrapped(a.Stderr, "note: this filter matches only one topic; use + for any one level and # for all further levels, as in 'stat/#'\n")
 				}
 			}
 			return nil
@@ -100,7 +99,7 @@ func (v *mqttViewer) done() bool { return v.limit > 0 && v.printed >= v.limit }
 
 // list prints the topics, and returns the position of the first message that the list may lack.
 func (v *mqttViewer) list(ctx context.Context, c *cli.AdminClient) (position int64, err error) {
-	out := bufio.NewWriter(v.App.Stdout)
+	out := cli.NewBuffer(v.App.Stdout)
 	w := cli.NewTable(out)
 	defer func() { err = errors.Join(err, w.Flush(), out.Flush()) }()
 	q := v.query()
@@ -119,7 +118,7 @@ func (v *mqttViewer) list(ctx context.Context, c *cli.AdminClient) (position int
 			if v.printed == 0 && !v.JSON {
 				w.Printf("TIME\tTOPIC\tRETAINED\tPAYLOAD\n")
 			}
-			v.print(w, t, &t.Message, t.Retained)
+			v.print(out, w, t, &t.Message, t.Retained)
 		}
 		if q.Set("after", page.Next); page.Next == "" || v.done() {
 			return position, nil
@@ -129,7 +128,7 @@ func (v *mqttViewer) list(ctx context.Context, c *cli.AdminClient) (position int
 
 // follow prints the messages from a position on, until the limit is reached or ctx ends.
 func (v *mqttViewer) follow(ctx context.Context, c *cli.AdminClient, position int64) error {
-	out := bufio.NewWriter(v.App.Stdout)
+	out := cli.NewBuffer(v.App.Stdout)
 	w := cli.NewTable(out)
 	q := v.query()
 	for !v.done() {
@@ -143,7 +142,7 @@ func (v *mqttViewer) follow(ctx context.Context, c *cli.AdminClient, position in
 		}
 		for i := 0; i < len(page.Messages) && !v.done(); i++ {
 			if m := &page.Messages[i]; m.Retain || !v.retained {
-				v.print(w, m, m, m.Retain)
+				v.print(out, w, m, m, m.Retain)
 			}
 		}
 		if err := errors.Join(w.Flush(), out.Flush()); err != nil {
@@ -159,10 +158,10 @@ func (v *mqttViewer) follow(ctx context.Context, c *cli.AdminClient, position in
 	return nil
 }
 
-// print writes object as JSON, or m as a row of the table.
-func (v *mqttViewer) print(w cli.Table, object any, m *pubsubapi.Message, retained bool) {
+// print writes object to out as JSON, or m as a row of the table.
+func (v *mqttViewer) print(out cli.Buffer, w cli.Table, object any, m *pubsubapi.Message, retained bool) {
 	if v.printed++; v.JSON {
-		fmt.Fprintf(w, "%s\n", printable.JSON(rest.Marshal(object)))
+		fmt.Fprintf(out, "%s\n", printable.JSON(rest.Marshal(object)))
 		return
 	}
 	payload, flag := m.Body, "no"

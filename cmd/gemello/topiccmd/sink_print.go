@@ -30,7 +30,7 @@ func printAppliedSink(a *cli.App, out *sinkapi.Applied) error {
 
 func printSinkNotes(a *cli.App, notes []string) {
 	for _, note := range notes {
-		fmt.Fprintf(a.Stderr, "note: %s\n", config.OneLine(note))
+		cli.PrintWrapped(a.Stderr, "note: %s\n", config.OneLine(note))
 	}
 }
 
@@ -55,8 +55,8 @@ func printSinks(a *cli.App, list []sinkapi.Status) error {
 	if err := w.Flush(); err != nil || problems.Len() == 0 {
 		return err
 	}
-	_, err := fmt.Fprintf(a.Stdout, "\n%s", problems.String())
-	return err
+	cli.PrintWrapped(a.Stdout, "\n%s", problems.String())
+	return nil
 }
 
 func sinkLag(s *sinkapi.Status) string {

@@ -59,7 +59,7 @@ func newTopicListCmd(a *cli.App) *cobra.Command {
 			if err := w.Flush(); err != nil {
 				return err
 			}
-			fmt.Fprintln(a.Stderr, offsetsNote)
+			cli.PrintWrapped(a.Stderr, "%s\n", offsetsNote)
 			return nil
 		})
 	}

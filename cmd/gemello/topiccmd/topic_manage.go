@@ -173,7 +173,7 @@ func printTopic(a *cli.App, d *topicapi.Detail, links [][2]string) error {
 
 func printNotes(a *cli.App, notes []string) {
 	for _, note := range notes {
-		fmt.Fprintln(a.Stderr, config.OneLine(note))
+		cli.PrintWrapped(a.Stderr, "%s\n", config.OneLine(note))
 	}
 }
 
