@@ -1164,7 +1164,7 @@ export interface components {
             audience?: string[];
             /** @description The IANA name of the zone in which days, weeks and months begin, such as `Europe/Rome`. The default is UTC. */
             timeZone?: string;
-            /** @description How far the panels look back, such as `15m` or `7d`, or `today`, `this-month` or `last-month`. The default is `1h`. */
+            /** @description How far the panels look back, such as `15m` or `7d`, or `today`, `this-month`, `last-month`, `this-year` or `last-year`. The default is `1h`. */
             range?: string;
             /** @description At most 8. */
             variables?: components["schemas"]["DashboardVariable"][];
@@ -1228,6 +1228,11 @@ export interface components {
              * @enum {unknown}
              */
             by?: "arrival" | "measured";
+            /**
+             * @description Runs `sql` for an earlier range too. The dashboard needs a `timeZone`.
+             * @enum {unknown}
+             */
+            compare?: "previous-period" | "previous-month" | "previous-year";
             /** @description From 1 to 12 columns. The default is 3 for a number, a gauge and a control, and 6 for other kinds. Responses always have it. */
             width?: number;
             /** @description From 1 to 4 rows. The default is 1 for a number, 3 for a map, and 2 for other kinds. Responses always have it. */
@@ -1278,7 +1283,7 @@ export interface components {
             label?: string;
         };
         DashboardDataRequest: {
-            /** @description The start of the range, in the forms of `SqlRequest`. The default is the dashboard's `range` before `to`, where `today` and `this-month` begin at midnight in the dashboard's `timeZone`, and `last-month` is the calendar month before that of `to`. */
+            /** @description The start of the range, in the forms of `SqlRequest`, or a calendar range such as `this-month` or `last-year`. A calendar range follows the dashboard's `timeZone`, and counts from `to`. The default is the dashboard's `range` before `to`. */
             from?: string | number;
             /** @description The end of the range. The default is `now`. */
             to?: string | number;
@@ -1350,7 +1355,7 @@ export interface components {
             };
             /** @description For a bar chart, a number and a table. */
             columns?: string[];
-            /** @description For a bar chart, a number and a table. Each row has its values by column name. A row with latest values also has their states in `$present`. */
+            /** @description For a bar chart, a number and a table. Each row has its values by column name. A row with latest values also has their states in `$present`. With `compare`, a row has its earlier values in `$compared`. */
             rows?: JSONObject[];
             /**
              * Format: date-time
@@ -1364,6 +1369,8 @@ export interface components {
                 name: string;
                 /** @description One value for each of `times`. */
                 values: (number | null)[];
+                /** @description With `compare`: the earlier value for each of `times`. */
+                compared?: (number | null)[];
             }[];
             /** @description For `states`: at most 50 texts. The values of `series` are places in this list, or -1 for a further state. The first of `times` can lie before the range, and has the states that held at its start. */
             states?: string[];
@@ -1379,6 +1386,14 @@ export interface components {
                 column: string;
                 /** @description The start and the end in Unix milliseconds, for each of `rows` or `times`. */
                 bounds: (number[] | null)[];
+            };
+            /** @description With `compare` or `INCREASE`: the time of the oldest record in Unix milliseconds, if the range begins well before it. */
+            begins?: number;
+            /** @description With `compare`: the earlier range in Unix milliseconds, and its own `begins`. */
+            compared?: {
+                from: number;
+                to: number;
+                begins?: number;
             };
             /** @description For a time series: the query has too many rows, so nothing is known after the last of `times`. */
             endsEarly?: boolean;

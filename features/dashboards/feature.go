@@ -45,6 +45,9 @@ func open(p *hub.Parts) (*hub.Hooks, error) {
 		Upgraded: func() error {
 			return p.Actors.CheckLevel(actors.LevelSnapshots, "a dashboard's audience, its time zone, the dialect postgres and the range last-month")
 		},
+		KnowsYears: func() error {
+			return p.Actors.CheckLevel(actors.LevelCorrections, "a panel's comparison and the ranges this-year and last-year")
+		},
 	}
 	source := o.Catalog.Source()
 	configured, unreadable := ReadConfigured(p.Config.Dashboards)

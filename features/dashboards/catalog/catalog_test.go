@@ -95,7 +95,7 @@ func TestANewDashboardDoesNotInheritThePicturesOfItsNamesake(t *testing.T) {
 func TestANewerFormatIsKeptUntilItIsDeleted(t *testing.T) {
 	c, s := newCatalog()
 	if err := s.Transact(t.Context(), func(map[string][]byte) ([]settings.Entry, error) {
-		return []settings.Entry{{Key: "dashboard/d", Value: []byte(`{"version":6,"title":"T"}`)}}, nil
+		return []settings.Entry{{Key: "dashboard/d", Value: []byte(`{"version":7,"title":"T"}`)}}, nil
 	}); err != nil {
 		t.Fatal(err)
 	}
@@ -127,5 +127,15 @@ func TestADialectNeedsVersion5(t *testing.T) {
 	d := &definition.Dashboard{Variables: []definition.Variable{{Query: definition.Query{Dialect: "postgres", SQL: "SELECT 1"}}}}
 	if versionOf(d) != 5 || !NeedsUpgrade(d) {
 		t.Errorf("the version is %d", versionOf(d))
+	}
+}
+
+func TestAComparisonOrAYearNeedsVersion6(t *testing.T) {
+	for _, d := range []*definition.Dashboard{
+		{Range: definition.ThisYear}, {Range: definition.LastYear}, {Panels: []definition.Panel{{Compare: definition.PreviousYear}}},
+	} {
+		if versionOf(d) != 6 {
+			t.Errorf("%+v has the version %d", d, versionOf(d))
+		}
 	}
 }

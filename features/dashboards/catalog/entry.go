@@ -13,11 +13,18 @@ import (
 
 // A dashboard has the lowest version that can express it. An earlier release refuses a later version, where it
 // would otherwise ignore what it does not know, and show a wrong panel without a warning.
-const plainVersion, measuredVersion, siteVersion, audienceVersion, dialectVersion = 1, 2, 3, 4, 5
+const plainVersion, measuredVersion, siteVersion, audienceVersion, dialectVersion, yearVersion = 1, 2, 3, 4, 5, 6
 
 // NeedsUpgrade reports whether a dashboard has settings that the previous release cannot read.
 func NeedsUpgrade(d *definition.Dashboard) bool {
 	return d.Audience != nil || d.TimeZone != "" || d.Range == definition.LastMonth || d.UsesPostgres()
+}
+
+// UsesYears reports whether a dashboard has a comparison, or a year as its range. Both need a later release than what
+// [NeedsUpgrade] looks for.
+func UsesYears(d *definition.Dashboard) bool {
+	compares := slices.ContainsFunc(d.Panels, func(p definition.Panel) bool { return p.Compare != "" })
+	return compares || d.Range == definition.ThisYear || d.Range == definition.LastYear
 }
 
 func needsSiteVersion(p definition.Panel) bool {
@@ -26,6 +33,9 @@ func needsSiteVersion(p definition.Panel) bool {
 }
 
 func versionOf(d *definition.Dashboard) int {
+	if UsesYears(d) {
+		return yearVersion
+	}
 	if d.UsesPostgres() {
 		return dialectVersion
 	}
@@ -63,7 +73,7 @@ type Entry struct {
 
 func decode(name string, value []byte) *Entry {
 	e := &Entry{value: value}
-	if err := json.Unmarshal(value, &e.Stored); err != nil || e.Version < plainVersion || e.Version > dialectVersion {
+	if err := json.Unmarshal(value, &e.Stored); err != nil || e.Version < plainVersion || e.Version > yearVersion {
 		e.Stored = Stored{Dashboard: definition.Dashboard{Name: name, Title: name}}
 		e.Err = fmt.Errorf("%w: this version of gemello cannot read the dashboard %s; upgrade the node, or delete the dashboard", rest.ErrConflict, name)
 	}

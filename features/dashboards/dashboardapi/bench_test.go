@@ -52,7 +52,7 @@ func newBench(t *testing.T, wait time.Duration) *bench {
 			return Routes(Options{
 				Catalog: catalog.New(&b.settings, b.past.Now), Results: cache, Sources: panels.Sources{Past: &b.past, Fleet: b, Groups: &b.groups},
 				Hub: dashboardtest.Hub, AlarmTopic: func() string { return "alarm-events" }, Now: b.past.Now, Wait: wait,
-				Users: b.everybody, Upgraded: b.upgraded,
+				Users: b.everybody, Upgraded: b.upgraded, KnowsYears: b.upgraded,
 			})
 		},
 	})

@@ -85,6 +85,9 @@ func (h *handler) answer(ctx context.Context, c *rest.Call, who viewer, v view, 
 		return fmt.Errorf("%w: 'from' and 'to' can have at most %d characters", device.ErrArgument, maxTimeText)
 	}
 	base := panels.Job{Sources: h.Sources, User: who.User, Dashboard: v.Name, Group: who.group, From: string(request.From), To: string(request.To), Span: v.Range, Zone: v.TimeZone}
+	if definition.IsCalendarRange(base.From) {
+		base.From, base.Span = "", base.From
+	}
 	r, err := base.Range(h.Sources.Past.Now())
 	if err != nil {
 		return err
@@ -140,7 +143,7 @@ func (h *handler) askPanel(ctx context.Context, job panels.Job, p *definition.Pa
 		return claim{}
 	}
 	job.Kind, job.Query, job.Last, job.Measured, job.Values = p.Kind, p.Query, p.Range, p.Measured(), definition.Values{}
-	job.Arrival = p.Arrival()
+	job.Arrival, job.Compare = p.Arrival(), p.Compare
 	for _, v := range variables {
 		switch {
 		case !uses.Has(v.name):

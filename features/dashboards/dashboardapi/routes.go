@@ -29,6 +29,8 @@ type Options struct {
 	Users func() []users.User
 	// Upgraded returns an error until all nodes can read what [catalog.NeedsUpgrade] looks for.
 	Upgraded func() error
+	// KnowsYears does the same for [catalog.UsesYears].
+	KnowsYears func() error
 	// AlarmTopic returns the name of the topic whose readers may see a list of alarms.
 	AlarmTopic func() string
 	// Edition returns a text that changes when the past does, so that no older result is used. If the log
@@ -184,6 +186,9 @@ func (h *handler) put(ctx context.Context, c *rest.Call) error {
 	})
 	if err == nil && catalog.NeedsUpgrade(&d) {
 		err = h.Upgraded()
+	}
+	if err == nil && catalog.UsesYears(&d) {
+		err = h.KnowsYears()
 	}
 	if err != nil {
 		return err

@@ -11,11 +11,18 @@ import (
 )
 
 // The ranges of a dashboard that begin at midnight, and not a fixed time ago.
-const Today, ThisMonth, LastMonth = "today", "this-month", "last-month"
+const (
+	Today                = "today"
+	ThisMonth, LastMonth = "this-month", "last-month"
+	ThisYear, LastYear   = "this-year", "last-year"
+)
+
+// calendarRanges lists those ranges.
+func calendarRanges() []string { return []string{Today, ThisMonth, LastMonth, ThisYear, LastYear} }
 
 // IsCalendarRange reports whether a range begins at midnight.
 func IsCalendarRange(name string) bool {
-	return name == Today || name == ThisMonth || name == LastMonth
+	return slices.Contains(calendarRanges(), name)
 }
 
 // CalendarRange returns the start and the end of such a range at a moment, all in Unix milliseconds. An empty
@@ -34,6 +41,10 @@ func CalendarRange(name, zoneName string, now int64) (from, to int64) {
 		return midnight(month-1, 1), midnight(month, 1)
 	case ThisMonth:
 		return midnight(month, 1), now
+	case LastYear:
+		return midnight(time.January-12, 1), midnight(time.January, 1)
+	case ThisYear:
+		return midnight(time.January, 1), now
 	}
 	return midnight(month, today), now
 }

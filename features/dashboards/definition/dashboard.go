@@ -71,6 +71,8 @@ type Panel struct {
 	// their window's time, and other records by their arrival.
 	By    string `json:"by,omitempty" yaml:"by"`
 	Query `yaml:",inline"`
+	// Compare, if it is set, runs the SQL query for an earlier range too.
+	Compare Comparison `json:"compare,omitempty" yaml:"compare"`
 
 	Unit       string      `json:"unit,omitempty" yaml:"unit"`
 	Decimals   *int        `json:"decimals,omitempty" yaml:"decimals"`

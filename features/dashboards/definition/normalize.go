@@ -129,7 +129,7 @@ func (d *Dashboard) normalizeOwnFields() *Error {
 		return invalid("panels", "the dashboard has %d panels, and the limit is %d; split it into several dashboards", len(d.Panels), MaxPanels)
 	}
 	if !IsCalendarRange(d.Range) && checkRange(d.Range) != nil {
-		return invalid("range", "%.40q is not a range; use %s, %s, %s, or a duration of at least one second, such as 15m, 24h or 7d", d.Range, Today, ThisMonth, LastMonth)
+		return invalid("range", "%.40q is not a range; use %s, or a duration of at least one second, such as 15m, 24h or 7d", d.Range, strings.Join(calendarRanges(), ", "))
 	}
 	return cmp.Or(tidy("title", &d.Title, maxTitle), tidy("description", &d.Description, maxDescription), d.Audience.normalize(), checkZone(d.TimeZone))
 }
@@ -212,7 +212,7 @@ func (p *Panel) normalize(d *Dashboard) *Error {
 	case p.Range != "" && p.SQL == "":
 		return invalid("range", "only a panel with sql can have a range")
 	}
-	return p.checkKind(d)
+	return cmp.Or(p.checkKind(d), p.checkComparison(d))
 }
 
 // normalizeScale checks how the panel shows numbers.

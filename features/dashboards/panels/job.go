@@ -77,6 +77,8 @@ type Job struct {
 	Last string
 	// Measured and Arrival say which time the query goes by, as in [pastsql.Range].
 	Measured, Arrival bool
+	// Compare is empty unless the panel compares its values with earlier ones.
+	Compare definition.Comparison
 	// Edition changes with each import into the history and each deletion from it.
 	Edition string
 }
@@ -92,7 +94,7 @@ func (j *Job) Key() string {
 		key = fmt.Appendf(key, " %q %q", j.User.Topics, j.User.GroupTopics)
 	}
 	if j.SQL != "" {
-		key = fmt.Appendf(key, " %d:%s %q %q %q %q %q %t %t", len(j.SQL), j.SQL, j.From, j.To, j.Span, j.Zone, j.Last, j.Measured, j.Arrival)
+		key = fmt.Appendf(key, " %d:%s %q %q %q %q %q %t %t %q", len(j.SQL), j.SQL, j.From, j.To, j.Span, j.Zone, j.Last, j.Measured, j.Arrival, j.Compare)
 	}
 	if j.IsPostgres() { // the table that a name means depends on the user's topics
 		key = fmt.Appendf(key, " %s %v %q %q", j.Dialect, j.rendering(), j.User.Role, j.User.Topics)
@@ -126,6 +128,14 @@ func (j *Job) Range(now time.Time) (pastsql.Range, error) {
 		r.Span = r.WithFromMillis(max(r.ToMillis()-last.Milliseconds(), 0))
 	}
 	return r, err
+}
+
+// calendarRange returns the name of the job's range if that begins at midnight, and otherwise "".
+func (j *Job) calendarRange() string {
+	if j.From == "" && j.Last == "" && definition.IsCalendarRange(j.Span) {
+		return j.Span
+	}
+	return ""
 }
 
 // isSettled reports whether a range neither moves nor gets further records. A late upload can add readings
@@ -165,10 +175,10 @@ func (j *Job) Run(ctx context.Context, lane results.Lane, previous any) (results
 		place = renderingPlace{place, j.rendering()}
 	}
 	var outcome results.Outcome
-	if j.Kind.OverTime() {
-		outcome, err = seriesRun{j, place, q, s, j.Kind == definition.States}.run(ctx, r)
+	if j.Kind == Choices {
+		outcome, err = runChoices(ctx, place, q, pastsql.Request{Range: r, Memo: &s.memo})
 	} else {
-		outcome, err = j.runRows(ctx, place, q, pastsql.Request{Range: r, Memo: &s.memo})
+		outcome.JSON, err = panelRun{j, place, q}.run(ctx, s, r, now)
 	}
 	if outcome.Cost = j.Past.Now().Sub(now); err == nil {
 		s.succeeded(&outcome, now)
@@ -210,8 +220,8 @@ func (j *Job) collector(columns []string) collector {
 	return newTable(columns)
 }
 
-func (j *Job) runRows(ctx context.Context, place pastsql.Place, q *compiled, r pastsql.Request) (results.Outcome, error) {
-	c := j.collector(q.Columns)
+func runChoices(ctx context.Context, place pastsql.Place, q *compiled, r pastsql.Request) (results.Outcome, error) {
+	c := newChoiceList(q.Columns)
 	var n notes
 	r.Limit, r.Row, r.Warn = int64(c.limit()), c.add, n.warn
 	stats, err := place.Run(ctx, q.Query, r)
@@ -219,10 +229,6 @@ func (j *Job) runRows(ctx context.Context, place pastsql.Place, q *compiled, r p
 		return results.Outcome{}, err
 	}
 	n.take(stats)
-
-	if t, ok := c.(*table); ok {
-		t.label(q.tableLabeler(t.columns))
-	}
 	return c.finish(n, stats.Truncated), nil
 }
 

@@ -6,7 +6,9 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/internal/warning"
+	"github.com/gemello/gemello/sinks/rows"
 	"github.com/gemello/gemello/sql/past"
+	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/doubts"
 )
 
@@ -20,11 +22,41 @@ type notes struct {
 	Doubts    []doubts.Period `json:"doubts,omitempty"`
 	SoFar     doubts.SoFar    `json:"soFar,omitzero"`
 	Received  time.Time       `json:"received,omitzero"` // the time of the oldest latest value behind the first row
+	// Begins is the time of the oldest record in Unix milliseconds, if the range begins well before it.
+	Begins   int64          `json:"begins,omitempty"`
+	Compared *comparedRange `json:"compared,omitempty"`
+}
+
+// missingColumn counts the meters that a row's sum lacks. A panel marks such a row instead of showing the column.
+const missingColumn = "$missing"
+
+// lacksMeters reports whether a member says that its row is incomplete.
+func lacksMeters(m *rows.Member) bool {
+	count, _ := numberOf(&m.Value)
+	return string(m.Name) == missingColumn && count > 0
+}
+
+// incomplete records that a row lacks a meter. period may be empty.
+func (n *notes) incomplete(period windows.Span) {
+	w := warning.Coded{Code: doubts.IncompleteRows, Message: "a sum lacks a meter that has no readings in its period; group by device to see which"}
+	if !slices.Contains(n.Warnings, w) {
+		n.warn(w)
+	}
+	if period.IsEmpty() {
+		return
+	}
+
+	from, to := period.After.Millis(), period.Until.Millis()
+	if last := len(n.Doubts) - 1; last >= 0 && n.Doubts[last].From <= from && from <= n.Doubts[last].To {
+		n.Doubts[last].To = max(n.Doubts[last].To, to)
+		return
+	}
+	n.Doubts = append(n.Doubts, doubts.Period{From: from, To: to, State: doubts.Incomplete, Reason: "a meter has no readings"})
 }
 
 // take keeps what a run says about the rows of its tables.
 func (n *notes) take(stats past.Stats) {
-	n.Doubts, n.SoFar = stats.Doubts, doubts.SoFarIn(stats.SoFar)
+	n.Doubts, n.SoFar = append(n.Doubts, stats.Doubts...), doubts.SoFarIn(stats.SoFar)
 }
 
 func (n *notes) warn(w warning.Coded) {
@@ -36,7 +68,9 @@ func (n *notes) warn(w warning.Coded) {
 // cut records that a limit has cut the result.
 func (n *notes) cut(format string, args ...any) {
 	n.Truncated = true
-	n.Warnings = append(n.Warnings, warning.Coded{Code: "truncated", Message: fmt.Sprintf(format, args...)})
+	if w := (warning.Coded{Code: "truncated", Message: fmt.Sprintf(format, args...)}); !slices.Contains(n.Warnings, w) {
+		n.Warnings = append(n.Warnings, w)
+	}
 }
 
 func (n *notes) has(code string) bool {

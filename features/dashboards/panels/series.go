@@ -48,14 +48,15 @@ type series struct {
 	keys       map[string]bool
 	otherTimes map[string]bool // further columns with a time, which are ignored
 	lines      map[lineKey][]point
+	compared   map[lineKey][]point // the points of the compared period, at the times beside which they are shown
 	notes      notes
 
 	// In a timeline of states, the values are the places in states of the texts in stateColumn.
 	stateColumn string
 	states      []string
 
-	moreLines, morePoints, moreStates, repeated bool
-	scanner                                     rows.Scanner
+	moreRows, moreLines, morePoints, moreStates, repeated bool
+	scanner                                               rows.Scanner
 }
 
 func newSeries(q *past.Query, timeColumn string, w *window) *series {
@@ -76,6 +77,7 @@ type seriesRow struct {
 	values []*rows.Member
 	// numeric is a text that holds a number. It may be nil.
 	numeric *rows.Member
+	lacks   bool // see missingColumn
 }
 
 func (c *series) parse(encoded []byte) (row seriesRow, err error) {
@@ -87,6 +89,8 @@ func (c *series) parse(encoded []byte) (row seriesRow, err error) {
 		case string(m.Name) == c.timeColumn:
 			row.time, hasTime = millisOf(&m.Value)
 		case c.otherTimes[string(m.Name)]:
+		case string(m.Name) == missingColumn:
+			row.lacks = lacksMeters(m)
 		case c.stateColumn != "" && string(m.Name) == c.stateColumn:
 			row.values = append(row.values, m)
 		case c.keys[string(m.Name)] && m.Kind == rows.Null:
@@ -119,6 +123,9 @@ func (c *series) add(encoded []byte) error {
 	// Beside a real number, a whole number in a text is probably a name, such as a device's ID.
 	if m := row.numeric; m != nil && (len(row.values) == 0 || slices.Contains(m.Text, '.')) && !c.notes.has(textCode) {
 		c.notes.warn(warning.Coded{Code: textCode, Message: "the column " + clip(string(m.Name)) + " has numbers as text, which name lines; to draw them, use CAST(… AS float)"})
+	}
+	if row.lacks && len(row.values) > 0 {
+		c.notes.incomplete(c.periodAt(row.time))
 	}
 	for _, m := range row.values {
 		if value, ok := c.valueOf(&m.Value); ok {
@@ -218,24 +225,34 @@ func (c *series) tidy(points []point) []point {
 }
 
 type encodedLine struct {
-	Name   string     `json:"name"`
-	Values []*float64 `json:"values"`
+	Name     string     `json:"name"`
+	Values   []*float64 `json:"values"`
+	Compared []*float64 `json:"compared,omitempty"`
 }
 
-// encode returns the result. moreRows says that the query was stopped.
-func (c *series) encode(moreRows bool) []byte {
-	times := []int64{}
+func (c *series) noted() *notes { return &c.notes }
+
+// finish puts the points in order, and notes the cuts. moreRows says that the query was stopped.
+func (c *series) finish(moreRows bool) {
 	for key, points := range c.lines {
 		c.lines[key] = c.tidy(points)
-		for _, p := range c.lines[key] {
+	}
+	c.moreRows = moreRows
+	c.noteLimits()
+}
+
+func (c *series) encode() []byte {
+	times := []int64{}
+	for _, key := range c.allKeys() {
+		for _, p := range slices.Concat(c.lines[key], c.compared[key]) {
 			times = append(times, p.time)
 		}
 	}
 	slices.Sort(times)
 	if times = slices.Compact(times); len(times) > maxPoints {
 		c.morePoints, times = true, times[len(times)-maxPoints:]
+		c.noteLimits()
 	}
-	c.noteLimits(moreRows)
 	result := struct {
 		Times     []int64       `json:"times"`
 		Series    []encodedLine `json:"series"`
@@ -245,7 +262,7 @@ func (c *series) encode(moreRows bool) []byte {
 		States    []string      `json:"states,omitempty"`
 		EndsEarly bool          `json:"endsEarly,omitempty"`
 		notes
-	}{Times: times, States: c.states, EndsEarly: moreRows, Series: c.linesAt(times), notes: c.notes}
+	}{Times: times, States: c.states, EndsEarly: c.moreRows, Series: c.linesAt(times), notes: c.notes}
 	if c.window != nil {
 		result.BucketMs = c.window.Size.Millis()
 	}
@@ -263,29 +280,47 @@ func (c *series) encode(moreRows bool) []byte {
 	return rest.Marshal(result)
 }
 
-func (c *series) linesAt(times []int64) []encodedLine {
-	keys := slices.SortedFunc(maps.Keys(c.lines), func(a, b lineKey) int {
+func sortedKeys(lines map[lineKey][]point) []lineKey {
+	return slices.SortedFunc(maps.Keys(lines), func(a, b lineKey) int {
 		return cmp.Or(cmp.Compare(a.label, b.label), cmp.Compare(a.column, b.column))
 	})
+}
+
+// allKeys returns the lines of both periods in order.
+func (c *series) allKeys() []lineKey {
+	all := maps.Clone(c.lines)
+	maps.Copy(all, c.compared)
+	return sortedKeys(all)
+}
+
+func (c *series) linesAt(times []int64) []encodedLine {
+	keys := c.allKeys()
 	severalColumns := slices.ContainsFunc(keys, func(k lineKey) bool { return k.column != keys[0].column })
 	lines := make([]encodedLine, len(keys))
 	for i, key := range keys {
-		lines[i] = encodedLine{cmp.Or(key.label, key.column), make([]*float64, len(times))}
+		lines[i] = encodedLine{Name: cmp.Or(key.label, key.column), Values: valuesAt(times, c.lines[key])}
 		if severalColumns && key.label != "" {
 			lines[i].Name += nameSeparator + key.column
 		}
-		points := c.lines[key]
-		for j := range points {
-			if at, ok := slices.BinarySearch(times, points[j].time); ok {
-				lines[i].Values[at] = &points[j].value
-			}
+		if c.notes.Compared != nil {
+			lines[i].Compared = valuesAt(times, c.compared[key])
 		}
 	}
 	return lines
 }
 
-func (c *series) noteLimits(moreRows bool) {
-	if moreRows {
+func valuesAt(times []int64, points []point) []*float64 {
+	values := make([]*float64, len(times))
+	for i := range points {
+		if at, ok := slices.BinarySearch(times, points[i].time); ok {
+			values[at] = &points[i].value
+		}
+	}
+	return values
+}
+
+func (c *series) noteLimits() {
+	if c.moreRows {
 		c.notes.cut("the chart ends early, because the query has more than %d rows; group by fewer columns and by TumblingWindow(second, @bucket)", maxSeriesRows)
 	}
 	if c.moreLines {

@@ -7,7 +7,6 @@ import (
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/features/dashboards/definition"
-	"github.com/gemello/gemello/features/dashboards/results"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/sql/past"
@@ -39,10 +38,10 @@ type seriesRun struct {
 }
 
 // run computes the series for a range.
-func (s seriesRun) run(ctx context.Context, r pastsql.Range) (results.Outcome, error) {
+func (s seriesRun) run(ctx context.Context, r pastsql.Range) (*series, error) {
 	timeColumn, err := definition.TimeColumn(s.query.written, s.job.IsPostgres())
 	if err != nil {
-		return results.Outcome{}, fmt.Errorf("%w%.0w", err, rest.ErrSQL)
+		return nil, fmt.Errorf("%w%.0w", err, rest.ErrSQL)
 	}
 
 	w, earlier := windowOf(s.query.written, timeColumn), s.state.series
@@ -59,7 +58,7 @@ func (s seriesRun) run(ctx context.Context, r pastsql.Range) (results.Outcome, e
 	if s.ofStates {
 		c.stateColumn = s.query.Columns[len(s.query.Columns)-1]
 		if err := s.findEarlier(ctx, c, r); err != nil {
-			return results.Outcome{}, err
+			return nil, err
 		}
 	}
 	request := pastsql.Request{Range: r, Limit: maxSeriesRows, Row: c.add, Warn: c.notes.warn, Memo: &s.state.memo}
@@ -72,18 +71,18 @@ func (s seriesRun) run(ctx context.Context, r pastsql.Range) (results.Outcome, e
 	}
 	stats, err := s.place.Run(ctx, s.query.Query, request)
 	if err != nil {
-		return results.Outcome{}, err
+		return nil, err
 	}
 	c.notes.take(stats)
 	if s.ofStates {
 		c.beginWith(s.state.earlier)
 	}
-	outcome := results.Outcome{JSON: c.encode(stats.Truncated)}
+	c.finish(stats.Truncated)
 	if s.state.series = nil; incremental && !c.notes.Truncated && len(c.lines) > 0 && (isUpdate || !s.state.memo.Complete()) {
 		share := float64(w.Size.Millis()+overlap.Milliseconds()) / float64(max(r.ToMillis()-r.FromMillis(), 1))
-		s.state.series = &seriesState{lines: c.lines, notes: c.notes, read: r, bytes: c.size(), updateShare: min(share, 1)}
+		s.state.series = &seriesState{lines: c.lines, notes: notes{Warnings: slices.Clone(c.notes.Warnings)}, read: r, bytes: c.size(), updateShare: min(share, 1)}
 	}
-	return outcome, nil
+	return c, nil
 }
 
 // rangeFor returns the range to read, and whether it begins with the first millisecond of a window. w may be nil.

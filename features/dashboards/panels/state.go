@@ -24,6 +24,8 @@ type state struct {
 	memo    past.Memo
 	series  *seriesState   // nil unless a time series cannot use the memo
 	earlier *earlierStates // nil unless the job is a timeline of states
+	// compared is the state of the same query over the compared range. It may be nil.
+	compared *state
 
 	periods periods // are read again with each recheck
 
@@ -69,6 +71,9 @@ func (s *state) succeeded(o *results.Outcome, began time.Time) {
 
 func (s *state) size() int {
 	size := s.memo.Size() + 16*cap(s.periods.list)
+	if s.compared != nil {
+		size += s.compared.size()
+	}
 	if s.series != nil {
 		return size + s.series.bytes
 	}

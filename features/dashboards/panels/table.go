@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/features/dashboards/results"
 	"github.com/gemello/gemello/sinks/rows"
+	"github.com/gemello/gemello/windows"
 )
 
 // The limits of a table, a bar chart or a number.
@@ -28,12 +29,20 @@ type table struct {
 	rows    []json.RawMessage
 	bytes   int
 	scanner rows.Scanner
-	periods *labels // may be nil
+	notes   notes
+
+	// The following fields are nil for a device query. The last two are also nil unless the rows have periods.
+	query   *compiled
+	labeler *labeler
+	periods *labels
 }
 
 func newTable(columns []string) *table {
-	return &table{columns: append([]string{}, columns...), rows: []json.RawMessage{}}
+	shown := slices.DeleteFunc(append([]string{}, columns...), func(name string) bool { return name == missingColumn })
+	return &table{columns: shown, rows: []json.RawMessage{}}
 }
+
+func (t *table) noted() *notes { return &t.notes }
 
 func (t *table) limit() int { return maxRows }
 
@@ -44,10 +53,20 @@ func (t *table) add(row []byte) error {
 		return nil
 	}
 	members, err := split(&t.scanner, values)
+	lacks, hasNumber := false, false
 	for i := range members {
-		if name := string(members[i].Name); len(t.columns) < maxColumns && !slices.Contains(t.columns, name) {
+		name := string(members[i].Name)
+		if name == missingColumn {
+			lacks = lacksMeters(&members[i])
+			continue
+		}
+		hasNumber = hasNumber || members[i].Kind == rows.Number
+		if len(t.columns) < maxColumns && !slices.Contains(t.columns, name) {
 			t.columns = append(t.columns, name)
 		}
+	}
+	if lacks && hasNumber { // a dash needs no mark
+		t.notes.incomplete(windows.Span{})
 	}
 	t.rows = append(t.rows, bytes.Clone(row))
 	return err
@@ -59,6 +78,7 @@ func (t *table) label(l *labeler) {
 		return
 	}
 
+	t.labeler = l
 	t.periods = &labels{Column: l.column, Bounds: make([]*[2]int64, len(t.rows))}
 	for i, row := range t.rows {
 		members, _ := split(&t.scanner, row) // add has checked the row
@@ -71,18 +91,28 @@ func (t *table) label(l *labeler) {
 }
 
 func (t *table) finish(n notes, more bool) results.Outcome {
-	switch {
+	t.notes = n
+	t.noteLimits(more)
+	return results.Outcome{JSON: t.encode()}
+}
+
+// noteLimits notes a cut. more says that the query has more rows than the limit.
+func (t *table) noteLimits(more bool) {
+	switch n := &t.notes; {
 	case t.bytes > maxRowBytes:
 		n.cut("the panel shows only the first %d rows, because its limit is %d KiB; select fewer columns", len(t.rows), maxRowBytes>>10)
 	case more:
 		n.cut("the panel shows only the first %d rows; use TOP with ORDER BY to choose the rows", maxRows)
 	}
-	return results.Outcome{JSON: rest.Marshal(struct {
+}
+
+func (t *table) encode() []byte {
+	return rest.Marshal(struct {
 		Columns []string          `json:"columns"`
 		Rows    []json.RawMessage `json:"rows"`
 		Periods *labels           `json:"periods,omitempty"`
 		notes
-	}{t.columns, t.rows, t.periods, n})}
+	}{t.columns, t.rows, t.periods, t.notes})
 }
 
 func split(s *rows.Scanner, row []byte) ([]rows.Member, error) {

@@ -2,6 +2,7 @@ package panels
 
 import (
 	"math"
+	"time"
 
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/past"
@@ -38,6 +39,12 @@ func windowOf(q *past.Query, timeColumn string) *window {
 		incremental: out.IsLeaf() && out.Union == nil && out.FromDevices && out.Timestamp == nil && !q.ReadsTwin && !q.Staged && !q.ReadsClock &&
 			!out.Sorted() && out.Top == math.MaxInt64 && out.Skip == 0,
 	}
+}
+
+// usualPeriod returns one of the windows, in a week without a change of the clocks.
+func (w *window) usualPeriod() windows.Span {
+	end := w.FirstEnd(windows.TickOf(time.Date(2026, time.July, 15, 12, 0, 0, 0, time.UTC)))
+	return windows.Span{After: w.Start(end), Until: end}
 }
 
 // isEdge reports whether a window ends at a time.
