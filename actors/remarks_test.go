@@ -98,7 +98,7 @@ func TestTheCountOfARemarkOutlastsCrashesButNotACorrection(t *testing.T) {
 	await := func(want string) {
 		r.eventually("the remarks "+want, func() bool {
 			s, _, err := n.Pipeline(t.Context(), "sums")
-			return err == nil && s.State == "running" && strings.HasPrefix(fmt.Sprint(s.Affected), want)
+			return err == nil && s.State == "running" && strings.HasPrefix(fmt.Sprint(s.Affected()), want)
 		})
 	}
 	r.pipeline(n, "sums", rigQuery)

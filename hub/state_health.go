@@ -36,7 +36,7 @@ func (h healthAdapter) stateComponents() (list []api.Component) {
 	}
 	add(lost, api.Component{
 		Name: "pipeline state", Cause: "a pipeline has lost some of its state",
-		Impact: "some result rows are missing or incomplete", Next: `run "gemello pipeline list" for the affected rows, and compute them from the history with "gemello pipeline repair" or "gemello sql"`,
+		Impact: "some result rows are missing or incomplete", Next: `run "gemello pipeline show" for the affected rows, and compute them from the history with "gemello pipeline repair" or "gemello sql"`,
 	})
 	add(atRisk, api.Component{
 		Name: "snapshots", Cause: "the log has no copy of a pipeline's state",

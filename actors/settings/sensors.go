@@ -7,6 +7,9 @@ import (
 	"strings"
 )
 
+// DeviceType begins the key of a device type, and is followed by the type's name.
+const DeviceType = "device-type/"
+
 // The keys of sensors; see docs/internals/formats/sensors.md.
 const (
 	SensorRule       = "sensors/rule/"   // and the rule's name

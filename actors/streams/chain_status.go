@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/partition/trial"
 	"github.com/gemello/gemello/actors/settings"
@@ -17,49 +18,60 @@ import (
 )
 
 // ChainWarnings returns the warnings about the sources of a definition that other pipelines write.
-func (rn *Runner) ChainWarnings(d *pipelines.Definition, queries []*sql.Query) (list []pipeline.Warning) {
+func (rn *Runner) ChainWarnings(d *pipelines.Definition, queries []*sql.Query) []pipeline.Warning {
+	s := Status{Definition: *d}
+	rn.warnOfChains(&s, queries)
+	return s.Warnings
+}
+
+// warnOfChains adds the [Runner.ChainWarnings] to a status.
+func (rn *Runner) warnOfChains(s *Status, queries []*sql.Query) {
+	d := &s.Definition
 	if d.Rules.OrNewest() < windows.Rules5 {
-		return nil
+		return
 	}
+
 	c := rn.chains.Load()
 	for _, l := range c.linksOf(d, queries) {
-		list = WithWarning(list, rn.linkWarning(d, l))
+		problem, text := rn.linkWarning(d, l)
+		s.warn(problem, WithWarning(nil, text)...)
 		if d.Repair > 0 {
-			list = WithWarning(list, c.lostCorrections(l.leaf, map[*output]bool{}))
+			s.warn(skipsCorrections, WithWarning(nil, c.lostCorrections(l.leaf, map[*output]bool{}))...)
 		}
 	}
+
 	for _, leaf := range sql.Leaves(queries) {
 		if leaf.TimeColumn == "" || leaf.FromDevices || len(c.writersOf(leaf)) > 0 {
 			continue
 		}
 		if writer := cmp.Or(c.former[leaf.Source], rn.Settings.Course(d.Name).DeletedWriters[leaf.Source]); writer != "" {
-			list = WithWarning(list, clockDecides(writer, leaf.Source, "that writer was deleted or has another output; apply the writer again, or delete this pipeline"))
+			text := clockDecides(writer, leaf.Source, "that writer was deleted or has another output; apply the writer again, or delete this pipeline")
+			s.warn(ownClock, WithWarning(nil, text)...)
 		}
 	}
-	return list
 }
 
-// linkWarning returns what the reader of a link must know about its writer, or "".
-func (rn *Runner) linkWarning(reader *pipelines.Definition, l link) string {
+// linkWarning returns what the reader of a link must know about its writer, or "", and the kind of problem.
+func (rn *Runner) linkWarning(reader *pipelines.Definition, l link) (warning.Problem, string) {
 	w := &l.writer.def
 	revises := w.OnLate == "accept" || w.OnOutOfOrder == "accept"
 	switch {
 	case l.obstacle != "":
-		return clockDecides(w.Name, l.leaf.Source, l.obstacle)
+		return ownClock, clockDecides(w.Name, l.leaf.Source, l.obstacle)
 	case w.Repair > 0 && reader.Repair == 0:
-		return fmt.Sprintf("the pipeline %q, which writes topic %s, repairs its rows, and a reader without the setting repair skips those corrections; %s",
+		return skipsCorrections, fmt.Sprintf("the pipeline %q, which writes topic %s, repairs its rows, and a reader without the setting repair skips those corrections; %s",
 			w.Name, l.leaf.Source, l.remedyForCorrections())
 	case revises && reader.Repair == 0 && reader.Rules.OrNewest() >= windows.Rules6 && !reader.Messages: // a message has no label
-		return fmt.Sprintf("the pipeline %q, which writes topic %s, uses GRACE or accept, so it can write the row of a window again, "+
+		return skipsCorrections, fmt.Sprintf("the pipeline %q, which writes topic %s, uses GRACE or accept, so it can write the row of a window again, "+
 			"and a reader without the setting repair counts only the first version; %s", w.Name, l.leaf.Source, l.remedyForCorrections())
 	case revises && reader.Repair == 0:
-		return fmt.Sprintf("the pipeline %q, which writes topic %s, uses GRACE or accept, so it can write the row of a window again, "+
+		return countsRevisions, fmt.Sprintf("the pipeline %q, which writes topic %s, uses GRACE or accept, so it can write the row of a window again, "+
 			"and a reader counts each revision as another row; remove GRACE and accept from the writer, and raise its setting delay instead", w.Name, l.leaf.Source)
 	case w.Rules.OrNewest() < windows.Rules5 && w.Arrival != "read" && slices.ContainsFunc(l.writer.query.Leaves(), rn.hasProducerTime):
-		return fmt.Sprintf("the pipeline %q, which writes topic %s, follows older SQL rules, so its readers wait for as long as a partition of its source is silent; "+
+		return silentWriter, fmt.Sprintf("the pipeline %q, which writes topic %s, follows older SQL rules, so its readers wait for as long as a partition of its source is silent; "+
 			"run \"gemello pipeline upgrade %[1]s\"", w.Name, l.leaf.Source)
 	}
-	return ""
+	return warning.Problem{}, ""
 }
 
 // lostCorrections returns a warning if a pipeline further up the chain keeps repaired rows from a leaf, or "".
@@ -167,7 +179,7 @@ func (rn *Runner) ReaderWarnings(writer *pipelines.Definition, others []pipeline
 			continue
 		}
 		for _, l := range rn.chains.Load().linksOf(d, t.Plan) {
-			if text := rn.linkWarning(d, l); text != "" && written.Writes(l.leaf.Source) {
+			if _, text := rn.linkWarning(d, l); text != "" && written.Writes(l.leaf.Source) {
 				list = WithWarning(list, pipeline.ForReader(d.Name)+text)
 			}
 		}

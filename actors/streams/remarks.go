@@ -4,8 +4,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
+	"github.com/gemello/gemello/windows/remark"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams/catalog"
@@ -35,23 +36,12 @@ func StrayText(records, topic, key string, dedups bool) string {
 		"%sset key to none for this pipeline, or produce the records with %s as their key", records, topic, key, effect, routed, key)
 }
 
-// Remarks returns what a user should know about a pipeline beside its state: the warnings
-// about its definition, what the pipeline has skipped or changed, and its RecordRemarks.
+// Remarks returns what a user should know about a pipeline beside its state: the warnings about its definition and
+// its records, and then the notes, which need no attention.
 func (s *Status) Remarks() []string {
-	list := pipeline.Texts(s.Warnings)
-	if text := s.rulesText(); text != "" {
-		list = append(list, text)
-	}
-	if text := s.slowsText(); text != "" {
-		list = append(list, text)
-	}
-	if text := s.heldBackText(); text != "" {
-		list = append(list, text)
-	}
-	if text := s.skippedText(); text != "" {
-		list = append(list, text)
-	}
-	return slices.Concat(list, s.RecordRemarks(), s.Affected)
+	others := []string{s.rulesText(), s.slowsText(), s.heldBackText(), s.skippedText()}
+	list := slices.Concat(pipeline.Texts(s.Warnings), others, s.RecordRemarks(), s.Affected(), []string{s.waitingEdit})
+	return slices.DeleteFunc(list, func(text string) bool { return text == "" })
 }
 
 // minUncompared is how many records it takes to conclude that none has the values of DEDUPLICATE BY.
@@ -60,6 +50,17 @@ const minUncompared = 100
 // RecordRemarks returns warnings about the records that the pipeline has read, each with a count
 // since the node started to read them.
 func (s *Status) RecordRemarks() (list []string) {
+	if s.Upgrade != "" {
+		list = append(list, s.Upgrade)
+	}
+	for _, p := range s.figureProblems() {
+		list = append(list, p.Details...)
+	}
+	return list
+}
+
+// figureProblems returns the problems that follow from the figures of the partitions.
+func (s *Status) figureProblems() (list []warning.Problem) {
 	var strays, others, unnamed, births, compared, uncompared int64
 	for i := range s.Partitions {
 		f := &s.Partitions[i].Figures
@@ -67,28 +68,42 @@ func (s *Status) RecordRemarks() (list []string) {
 		unnamed, births = unnamed+f.UnknownAliases, births+f.BirthsDropped
 		compared, uncompared = compared+f.Compared, uncompared+f.Uncompared
 	}
-	if s.Upgrade != "" {
-		list = append(list, s.Upgrade)
-	}
+
 	if strays > 0 {
-		list = append(list, StrayText(plural.Count(strays, "record"), strings.Join(s.Sources, ", "), s.Definition.EnsureDefaults().Key, compared > 0))
+		key := s.Definition.EnsureDefaults().Key
+		list = append(list, warning.Problem{
+			Code: "keyMismatch", Severity: warning.Major, Events: strays,
+			Message: plural.Count(strays, "record") + " had no key or a wrong key, so a group can get several rows",
+			Action:  fmt.Sprintf("set key to none for this pipeline, or produce the records with %s as their key", key),
+			Details: []string{StrayText(plural.Count(strays, "record"), strings.Join(s.Sources, ", "), key, compared > 0)},
+		})
 	}
 	if compared == 0 && uncompared >= minUncompared {
-		list = append(list, fmt.Sprintf("DEDUPLICATE BY has no effect, because all %d records have a NULL among its values; "+
-			"use values that the records have, such as a counter or the reading's time", uncompared))
+		list = append(list, problemOf("deduplicationUnused", uncompared,
+			fmt.Sprintf("DEDUPLICATE BY has no effect, because all %d records have a NULL among its values", uncompared),
+			"use values that the records have, such as a counter or the reading's time"))
 	}
 	if unnamed > 0 {
-		list = append(list, fmt.Sprintf("in %s, the name is the number of the alias, because the pipeline has no birth message that defines the alias; "+
-			"restart the Sparkplug edge node or request a rebirth", plural.Count(unnamed, "metric")))
+		list = append(list, problemOf("birthMissing", unnamed,
+			fmt.Sprintf("in %s, the name is the number of the alias, because no birth message defines the alias", plural.Count(unnamed, "metric")),
+			"restart the Sparkplug edge node or request a rebirth"))
 	}
 	if births > 0 {
-		list = append(list, fmt.Sprintf("the names of %s were dropped, because they exceeded a limit in docs/reference/sparkplug.md", plural.Count(births, "Sparkplug birth message")))
+		list = append(list, problemOf("birthDropped", births,
+			fmt.Sprintf("the names of %s were dropped, because they exceeded a limit", plural.Count(births, "Sparkplug birth message")),
+			"keep the births within the limits in docs/reference/sparkplug.md"))
 	}
 	if others > 0 {
-		list = append(list, fmt.Sprintf("in %s, the deviceId in the payload differs from the device that sent the message; the column deviceId is the sender, so write payload.deviceId to read the payload field",
-			plural.Count(others, "record")))
+		list = append(list, problemOf("otherDeviceId", others,
+			fmt.Sprintf("in %s, the deviceId in the payload differs from the device that sent the message", plural.Count(others, "record")),
+			"the column deviceId is the sender, so write payload.deviceId to read the payload field"))
 	}
 	return list
+}
+
+// problemOf returns a minor problem whose remark has no more to say than its message and its action.
+func problemOf(code string, events int64, message, action string) warning.Problem {
+	return warning.Problem{Code: code, Severity: warning.Minor, Events: events, Message: message, Action: action, Details: []string{message + "; " + action}}
 }
 
 // logWarnings logs the warnings about the definition of each pipeline once: when this node first
@@ -110,26 +125,17 @@ func (rn *Runner) logWarnings(defs []pipelines.Definition, list []catalog.Prepar
 	rn.warned = logged
 }
 
-// gapWarnings returns the gaps of a course that the status still reports.
-func gapWarnings(course *settings.Course, now time.Time) (list []pipeline.Warning) {
-	for _, gap := range course.Gaps {
-		if now.Before(gap.Until) && !gap.IsDoubt() { // the repairs report the doubts
-			list = append(list, pipeline.Warning{Kind: pipeline.SourceWarning, Message: gap.Text})
-		}
-	}
-	return list
-}
-
-// waitingEditWarnings says when a changed query takes over, while it waits because of expired input.
-func waitingEditWarnings(course *settings.Course, d *pipelines.Definition) []pipeline.Warning {
+// waitingEditNote says when a changed query takes over, while it waits because of expired input. It is only a note,
+// because the previous query writes all rows until then.
+func waitingEditNote(course *settings.Course, d *pipelines.Definition) string {
 	run := &course.Current
 	if run.Expired == "" || len(course.Previous) == 0 || *course.Previous[0].Definition == *d {
-		return nil
+		return ""
 	}
 	remedy := "apply the pipeline with --restart"
 	if d.Messages {
 		remedy = "give the module another name"
 	}
-	return SourceWarnings([]string{fmt.Sprintf("the change takes over at %s, the first window boundary that needs no record that retention has deleted from topic %s; "+
-		"the previous query writes the rows up to that time; to switch now and drop the open windows, %s", *run.After, run.Expired, remedy)})
+	return remark.Note + fmt.Sprintf("the change takes over at %s, the first window boundary that needs no record that retention has deleted from topic %s; "+
+		"the previous query writes the rows up to that time; to switch now and drop the open windows, %s", *run.After, run.Expired, remedy)
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams/reach"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -33,14 +32,6 @@ type stateFacts struct {
 
 // StateProblems returns the problems of all pipelines, by name. It asks no other node.
 func (rn *Runner) StateProblems() []StateProblem { return rn.stateProblems(rn.Group.All(), "") }
-
-// stateWarnings returns the problems of one pipeline.
-func (rn *Runner) stateWarnings(sources []*source, name string) (list []pipeline.Warning) {
-	for _, p := range rn.stateProblems(hostsOf(sources), name) {
-		list = WithWarning(list, p.Text)
-	}
-	return list
-}
 
 // stateProblems looks at some cores. An empty name stands for all pipelines.
 func (rn *Runner) stateProblems(hosts []*host.Host, only string) (list []StateProblem) {

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/gemello/gemello/windows/remark"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
@@ -27,7 +29,6 @@ type Status struct {
 	Upgrade    string             // names the nodes that run an earlier build; "": there are none
 	NewerRules []string           // what the newest SQL rules would change in its rows
 	Partitions []Partition
-	Affected   []string // explains what the pipeline has not used as it was sent in the last seven days
 
 	CatchUp    CatchUp   // while the state is StateCatchingUp
 	Handover   *Handover // of the newest edit; nil: there is none
@@ -36,6 +37,12 @@ type Status struct {
 	SnapshotBytes int64
 
 	foreign []string // the followed sources to which another producer has lately written
+
+	now             windows.Tick
+	warningProblems []warning.Problem // have the Warnings as their details
+	waitingEdit     string            // see waitingEditNote
+	records         remark.Tally      // what the pipeline has not used as it was sent in the last seven days
+	remedies        remark.Remedies
 }
 
 // ShufflePartitions returns how many partitions of the shuffle topic the pipeline runs on.
@@ -104,6 +111,7 @@ func (rn *Runner) PipelineStatus(ctx context.Context, d pipelines.Definition, se
 	}
 
 	s := Status{Definition: d, Inputs: t.SourceTopics(), Into: t.ResultTopics(), NewerRules: rn.newerRules(&d, &t)}
+	s.now = windows.TickOf(rn.Group.Now())
 
 	rn.mu.Lock()
 	s.Cause = rn.setupErrors[d.Name]
@@ -117,7 +125,8 @@ func (rn *Runner) PipelineStatus(ctx context.Context, d pipelines.Definition, se
 	}
 
 	course := rn.Settings.Course(d.Name)
-	s.Warnings = rn.knownWarnings(&d, &t, &course, sources)
+	rn.addKnownWarnings(&s, &t, &course, sources)
+	s.waitingEdit = waitingEditNote(&course, &d)
 	s.SnapshotBytes = snapshotBytes(sources.running, d.Name)
 	s.Handover = HandoverOf(&course)
 	s.Backfilled = !course.Backfilled.IsZero()
@@ -130,36 +139,30 @@ func (rn *Runner) PipelineStatus(ctx context.Context, d pipelines.Definition, se
 	for _, src := range sources.running {
 		sum.addSource(src, rn.catalog.IsShuffle(src.topic), seen.of(ctx, rn, src))
 	}
-	if len(sum.affected.Counts) > 0 {
-		queries, _ := rn.catalog.PlanFor(&d, !sources.Merged) // its topics are known
-		s.Affected = sum.affected.WeekLines(windows.TickOf(rn.Group.Now()), pipelines.RemediesOf(&d, queries, rn.catalog.EnrichmentKeys()))
-	}
+	rn.noteRecords(&s, sum.affected, sources.Merged)
 	s.showIdleWatermarks()
 
 	for _, topic := range s.foreign {
-		s.Warnings = WithWarning(s.Warnings, rn.foreignWarning(&d, t.Plan, topic))
+		s.warn(ownClock, WithWarning(nil, rn.foreignWarning(&d, t.Plan, topic))...)
 	}
-	s.Warnings = append(s.Warnings, rn.emptyWriterWarnings(ctx, &s, t.Plan)...)
+	s.warn(silentWriter, rn.emptyWriterWarnings(ctx, &s, t.Plan)...)
 
 	sum.setState(sources)
 	return s
 }
 
-// knownWarnings returns the warnings about a pipeline for which no core has to be asked.
-func (rn *Runner) knownWarnings(d *pipelines.Definition, t *catalog.Compiled, course *settings.Course, sources Sources) []pipeline.Warning {
-	list := slices.Concat(
-		t.Warnings,
-		rn.stateWarnings(sources.running, d.Name),
-		waitingEditWarnings(course, d),
-		gapWarnings(course, rn.Group.Now()),
-		rn.ChainWarnings(d, t.Plan),
-		rn.unmergedWarnings(course, d),
-	)
+// addKnownWarnings adds the warnings about a pipeline for which no core has to be asked.
+func (rn *Runner) addKnownWarnings(s *Status, t *catalog.Compiled, course *settings.Course, sources Sources) {
+	d := &s.Definition
+	s.warnOfDefinition(t.Warnings)
+	s.warnOfState(rn.stateProblems(hostsOf(sources.running), d.Name))
+	s.warnOfGaps(course, rn.Group.Now())
+	rn.warnOfChains(s, t.Plan)
+	s.warn(unmergedPartitions, rn.unmergedWarnings(course, d)...)
 
 	for _, r := range d.References.List() {
 		if problem := rn.Tables.Problem(pipeline.ReferenceKey(d.Name, r.Name)); problem != "" && r.Topic != "" {
-			list = WithWarning(list, "the reference "+r.Name+" may be incomplete or outdated: "+problem)
+			s.warn(staleReference, WithWarning(nil, "the reference "+r.Name+" may be incomplete or outdated: "+problem)...)
 		}
 	}
-	return list
 }

@@ -15,8 +15,8 @@ func TestAWaitingEditAdvisesWhatItsUserCanDo(t *testing.T) {
 		Current:  settings.Run{Expired: "s", After: new(windows.Day)},
 	}
 	for isModule, want := range map[bool]string{false: "with --restart", true: "give the module another name"} {
-		got := waitingEditWarnings(&course, &pipelines.Definition{Query: "new", Messages: isModule})
-		if len(got) != 1 || !strings.HasSuffix(got[0].Message, want) {
+		got := waitingEditNote(&course, &pipelines.Definition{Query: "new", Messages: isModule})
+		if !strings.HasPrefix(got, "note: ") || !strings.HasSuffix(got, want) {
 			t.Errorf("got %v, want the advice %q", got, want)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/sql/graph"
 	"github.com/gemello/gemello/sql/pipeline"
 )
@@ -54,7 +55,9 @@ type Pipeline struct {
 	State   string   `json:"state"`             // running, starting, waiting, suspended, catching-up or switching
 	Cause   string   `json:"cause,omitempty"`   // why it does not run
 	// Remarks say what is probably not meant although it runs, with counts.
-	Remarks    []string            `json:"remarks,omitempty"`
+	Remarks []string `json:"remarks,omitempty"`
+	// Problems has each cause that needs attention once, the worst first.
+	Problems   []warning.Problem   `json:"problems,omitempty"`
 	Partitions []PipelinePartition `json:"partitions,omitempty"`
 	CatchUp    *PipelineCatchUp    `json:"catchUp,omitempty"`    // while the state is catching-up
 	Switch     *PipelineSwitch     `json:"switch,omitempty"`     // of the newest edit

@@ -2,17 +2,21 @@ package pipelineapi
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/remark"
 )
 
 // Repairs corrects the past rows of pipelines. It works on any node.
 type Repairs interface {
 	// Request stores and audits a request. It does not wait for the repair.
 	Request(ctx context.Context, name string, r RepairRequest, by device.Audit) (Repair, error)
-	// Describe adds the state of their repairs and their doubtful windows to pipelines, and the remarks that follow.
+	// Describe adds the state of their repairs and their doubtful windows to pipelines, and the remarks and problems that follow.
 	Describe(ctx context.Context, pipelines []Pipeline)
 	// CheckSoFar refuses definitions with which the open windows of some pipeline could not be computed.
 	CheckSoFar(ctx context.Context, defs []pipeline.Definition) error
@@ -76,6 +80,8 @@ type RepairResult struct {
 	Emptied    int64 `json:"emptied,omitempty"`
 	// Warnings describe the input that was not used as it was sent.
 	Warnings []string `json:"warnings,omitempty"`
+	// Findings has the warnings that need attention, as problems.
+	Findings []warning.Problem `json:"findings,omitempty"`
 }
 
 // ColumnTotal is the sum of a numeric column over the rows that a request has compared.
@@ -140,4 +146,20 @@ type RepairStatus struct {
 	Devices []string `json:"devices,omitempty"`
 	// Requests are the running and the most recent requests, the oldest first.
 	Requests []Repair `json:"requests,omitempty"`
+}
+
+// HasCured reports whether a request has since computed the rows of all counted records, and has not met their cause
+// again. The status may be nil.
+func (s *RepairStatus) HasCured(c remark.Count) bool {
+	times := c.Times()
+	if s == nil || times.IsEmpty() {
+		return false
+	}
+
+	return slices.ContainsFunc(s.Requests, func(r Repair) bool {
+		hasWrittenRange := r.State == RepairDone && !r.DryRun && !r.Doubtful && len(r.Kept) == 0
+		covers := windows.Between(windows.TickOf(r.From), windows.TickOf(r.To)).Covers(times)
+		recurs := slices.ContainsFunc(r.Findings, func(p warning.Problem) bool { return p.Code == c.Kind.Code() })
+		return hasWrittenRange && covers && !recurs
+	})
 }

@@ -143,6 +143,7 @@ export type SqlResult = components["schemas"]["SqlResult"];
 export type SqlTable = components["schemas"]["SqlTable"];
 export type SqlSummary = components["schemas"]["SqlSummary"];
 export type ExportStatus = components["schemas"]["ExportStatus"];
+export type PipelineProblem = components["schemas"]["PipelineProblem"];
 export type PipelineInput = components["schemas"]["PipelineInput"];
 export type Trial = components["schemas"]["Trial"];
 export type Refusal = components["schemas"]["Refusal"];
@@ -2719,6 +2720,21 @@ export interface components {
             /** @description With `error`: the `code` that an error response would have. */
             errorCode?: string;
         };
+        PipelineProblem: {
+            /** @description The kind of cause, such as `lateRecords` or `outdatedRows`. It never changes. */
+            code: string;
+            subject: string;
+            /** @enum {string} */
+            severity: "critical" | "major" | "minor";
+            message: string;
+            action: string;
+            /** @description Examples and explanations. */
+            details?: string[];
+            /** @description The number of partitions, places or ranges of windows that have the problem. */
+            affected?: number;
+            /** @description The number of affected records or values. */
+            events?: number;
+        };
         PipelineInput: {
             name?: string;
             query: string;
@@ -2913,8 +2929,10 @@ export interface components {
             /** @description True if the pipeline was started in the past. */
             backfilled?: boolean;
             cause?: string;
-            /** @description Warnings about the query, its input records and any skipped records. */
+            /** @description Warnings about the query, its input records and any skipped records. A remark that begins with `note: ` needs no attention. */
             remarks?: string[];
+            /** @description Each cause that needs attention, the worst first. */
+            problems?: components["schemas"]["PipelineProblem"][];
             /** @description Only in the response to PUT: the warnings among `remarks`, with their positions. */
             warningDetails?: components["schemas"]["PipelineWarning"][];
             repairs?: components["schemas"]["RepairStatus"];
@@ -3460,6 +3478,8 @@ export interface components {
             kept?: components["schemas"]["KeptRows"][];
             /** @description The input that was not used as it was sent. */
             warnings?: string[];
+            /** @description The warnings that need attention, as problems. */
+            findings?: components["schemas"]["PipelineProblem"][];
             /**
              * Format: date-time
              * @description The end of the first window that was still open. The hub repairs the open windows when they close, except after a dry run.
@@ -3541,6 +3561,8 @@ export interface components {
             kept?: components["schemas"]["KeptRows"][];
             /** @description The input that was not used as it was sent. */
             warnings?: string[];
+            /** @description The warnings that need attention, as problems. */
+            findings?: components["schemas"]["PipelineProblem"][];
             /** @description Up to five devices that keep sending late readings. */
             devices?: string[];
             /** @description The last ten requests, the oldest first. */

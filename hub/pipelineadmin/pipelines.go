@@ -21,6 +21,7 @@ import (
 	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/duration"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
@@ -51,12 +52,23 @@ func (p Pipelines) List(ctx context.Context) ([]pipelineapi.Pipeline, error) {
 func (p Pipelines) withRepairs(ctx context.Context, list []streams.Status) []pipelineapi.Pipeline {
 	out := make([]pipelineapi.Pipeline, len(list))
 	for i := range list {
-		out[i] = apiPipeline(&list[i])
+		out[i] = withoutRemarks(&list[i])
 	}
 	if p.Repairs != nil {
 		p.Repairs.Describe(ctx, out)
 	}
+
+	for i := range list {
+		list[i].ForgetRecords(out[i].Repairs.HasCured)
+		addRemarks(&out[i], &list[i])
+	}
 	return out
+}
+
+// addRemarks adds the remarks and problems of a status to those of the pipeline's repairs.
+func addRemarks(p *pipelineapi.Pipeline, s *streams.Status) {
+	p.Remarks = append(p.Remarks, s.Remarks()...)
+	p.Problems = warning.Merge(p.Problems, s.Problems()...)
 }
 
 func (p Pipelines) Apply(ctx context.Context, defs []pipeline.Definition, o pipelineapi.ApplyOptions, a device.Audit) ([]pipelineapi.Pipeline, error) {
@@ -246,8 +258,14 @@ func several(topics []string) []string {
 }
 
 func apiPipeline(s *streams.Status) pipelineapi.Pipeline {
+	p := withoutRemarks(s)
+	addRemarks(&p, s)
+	return p
+}
+
+func withoutRemarks(s *streams.Status) pipelineapi.Pipeline {
 	d := s.Definition.EnsureDefaults()
-	p := pipelineapi.Pipeline{PipelineSpec: pipelineapi.SpecOf(&d), Into: s.Into, State: s.State, Cause: s.Cause, Remarks: s.Remarks(), SnapshotBytes: s.SnapshotBytes}
+	p := pipelineapi.Pipeline{PipelineSpec: pipelineapi.SpecOf(&d), Into: s.Into, State: s.State, Cause: s.Cause, SnapshotBytes: s.SnapshotBytes}
 	p.Rules, p.NewerRules = int(d.Rules), s.NewerRules
 	p.SQLRules = 0 // a client that edits the query and sends the rest back gets the newest rules
 	if p.Backfilled = s.Backfilled; s.State == streams.StateCatchingUp {

@@ -137,22 +137,13 @@ func (t *Table) byDoubt(s Set) (groups []Set) {
 
 // describe returns a sentence about a group of entries.
 func (t *Table) describe(group Set) string {
-	d := slices.MaxFunc(group, func(a, b Entry) int { return cmp.Compare(a.State.rank(), b.State.rank()) }).Doubt
+	d := group.worst()
 	subject := "rows of " + t.Topic
 	if devices := group.Devices(); devices[0] != "" && !t.Concealed {
 		subject += " for " + nameDevices(devices)
 	}
 
-	predicate := "are outdated"
-	switch d.State {
-	case Pending:
-		predicate = "await a repair"
-	case Incomplete:
-		predicate = "may be incomplete or missing"
-	case Outdated, Final, Open:
-	}
-
-	text := fmt.Sprintf("%s %s (%s), because %s", subject, predicate, nameWindows(group.Span()), t.Reason(d))
+	text := fmt.Sprintf("%s %s (%s), because %s", subject, d.State.predicate(), nameWindows(group.Span()), t.Reason(d))
 	if t.Concealed || d.Passing {
 		return text
 	}
@@ -160,6 +151,23 @@ func (t *Table) describe(group Set) string {
 		text += "; they were accepted after an edit, and a repair would apply the present query to them"
 	}
 	return text + "; " + d.Advice()
+}
+
+// worst returns the doubt with the worst state. The set must not be empty.
+func (s Set) worst() Doubt {
+	return slices.MaxFunc(s, func(a, b Entry) int { return cmp.Compare(a.State.rank(), b.State.rank()) }).Doubt
+}
+
+// predicate says what the state means for rows.
+func (s State) predicate() string {
+	switch s {
+	case Pending:
+		return "await a repair"
+	case Incomplete:
+		return "may be incomplete or missing"
+	case Outdated, Final, Open:
+	}
+	return "are outdated"
 }
 
 // wasAcceptedAfterEdit reports whether some windows have rows of an earlier query that the owner wanted to keep.

@@ -87,6 +87,14 @@ type Event struct {
 	Arrival windows.Tick
 }
 
+// time returns the event time of a late record, and otherwise the record's arrival or 0.
+func (e *Event) time() windows.Tick {
+	if e.Value.Kind() == windows.Datetime {
+		return earlier(e.Value.Datetime(), e.Arrival)
+	}
+	return e.Arrival
+}
+
 // A Reporter receives events. A nil Reporter ignores them.
 type Reporter func(Event)
 

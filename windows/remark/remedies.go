@@ -7,6 +7,7 @@ type Remedies struct {
 	Query  bool // gemello sql can run the query
 
 	Repairing bool // the pipeline has the setting repair
+	Devices   bool // it reads only the messages of devices, for which the setting format hardly ever helps
 
 	rule bool // the advice is for an alarm rule
 }
@@ -24,6 +25,8 @@ func (r Remedies) advice(k Kind) string {
 		return w.advice + ", or set on_late and on_out_of_order to accept and add GRACE to revise the rows"
 	case delayed && r.Query:
 		return "this pipeline cannot correct its rows, so run its query with gemello sql --by measured; a longer delay helps only later records"
+	case k == Unreadable && r.Devices:
+		return correctDevice
 	case k == Gap && r.Repairing:
 		return "if late readings fill the gap, a repair counts the step after all; otherwise " + w.advice
 	case k == PastGrace && r.Grace:
@@ -32,4 +35,26 @@ func (r Remedies) advice(k Kind) string {
 		return "add the setting repair to this pipeline, and run gemello pipeline repair for the past"
 	}
 	return w.advice
+}
+
+const correctDevice = "correct the device's payload, or the driver of its type"
+
+// action returns the one step that helps most against a kind, or "" if that does not depend on the query.
+func (r Remedies) action(k Kind) string {
+	delayed := k == Late || k == OutOfOrder || k == Backlog || k == PastGrace
+	switch {
+	case delayed && r.Repair:
+		return "add the setting repair, which corrects the rows afterwards, or raise delay"
+	case k == PastGrace && r.Grace:
+		return "add GRACE to the query, or make it longer"
+	case delayed && r.Query:
+		return "raise delay for later records, and query the past with 'gemello sql --by measured'"
+	case delayed:
+		return raiseDelay
+	case k == Unreadable:
+		return r.advice(k)
+	case k == SkippedCorrection && r.Repair:
+		return "add the setting repair to this pipeline"
+	}
+	return ""
 }

@@ -30,6 +30,7 @@ type Count struct {
 	Member  string       `json:",omitempty"` // of the event in Example
 	Senders []Sender     `json:",omitempty"` // the most frequent ones, in no order
 	Last    windows.Tick `json:",omitempty"` // when a Week got the newest event; 0 in other tallies
+	Oldest  windows.Tick `json:",omitempty"` // the earliest time of an affected record; 0 if none is known
 
 	// Cause is that of the event in Example. It is known only on the node that has counted the event.
 	Cause errkind.Kind `json:"-"`
@@ -73,6 +74,7 @@ func (t *Tally) add(e *Event, described int64) {
 		c.Cause, c.Member = e.Cause, memberName(e.Member)
 	}
 	c.N, c.Span, c.Rough = c.N+n, max(c.Span, e.Span), c.Rough || e.Rough
+	c.Oldest = earlier(c.Oldest, e.time())
 	switch name := e.Sender[:min(len(e.Sender), maxName)]; {
 	case name == "":
 	case c.N <= exactEvents || n > 1:
@@ -147,10 +149,14 @@ func (c *Count) merge(other Count) {
 		c.Last = other.Last
 	}
 	c.N, c.Span, c.Rough = c.N+other.N, max(c.Span, other.Span), c.Rough || other.Rough
+	c.Oldest = earlier(c.Oldest, other.Oldest)
 	for _, s := range other.Senders {
 		c.blame(s.Name, s.N)
 	}
 }
+
+// earlier returns the earlier of two times, of which 0 is not known.
+func earlier(a, b windows.Tick) windows.Tick { return min(cmp.Or(a, b), cmp.Or(b, a)) }
 
 // mainSenders returns up to n senders, the most frequent first.
 func (c *Count) mainSenders(n int) []Sender {

@@ -30,7 +30,7 @@ func TestAWeekKeepsSevenDaysAndTheNewestExample(t *testing.T) {
 	}{{0, ThisWeek + "504" + rest}, {2, Note + ThisWeek + "360" + rest}, {7, ""}} {
 		later := now + c.days*windows.Day
 		w.Advance(Tally{}, later)
-		if got := strings.Join(w.Sum().WeekLines(later, Remedies{}), "\n"); got != c.want {
+		if got := strings.Join(w.Sum().LastingLines(ThisWeek, later, Remedies{}), "\n"); got != c.want {
 			t.Errorf("after %d days: %s", c.days, got)
 		}
 	}

@@ -1,7 +1,6 @@
 package remark
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -67,19 +66,4 @@ func (w *Week) today(c *Count, now windows.Tick) *Count {
 func (w *Week) Sum() (sum Tally) {
 	sum.Merge(Tally{Counts: w.Days, Confirmed: w.Confirmed})
 	return sum
-}
-
-// WeekLines explains a sum of weeks. Harmless kinds, and kinds without an event for more than a day, come
-// last and are only notes.
-func (t Tally) WeekLines(now windows.Tick, r Remedies) []string {
-	const quiet = 26 * windows.Hour // a daily upload is not always on time
-	var warnings, notes []string
-	for _, c := range t.sorted() {
-		if c.Kind.Harmless() || cmp.Or(c.Last, now) < now-quiet {
-			notes = append(notes, Note+ThisWeek+c.line(r))
-		} else {
-			warnings = append(warnings, ThisWeek+c.line(r))
-		}
-	}
-	return append(warnings, notes...)
 }

@@ -54,12 +54,15 @@ func (c *Core) TakeRemarks() map[string]FreshRemarks {
 	return byName
 }
 
-// RemediesOf returns the remedies for late records that a definition with these queries accepts.
+// RemediesOf returns the remedies that a definition with these queries accepts.
 // enrichments are as for [CheckRepair].
 func RemediesOf(d *Definition, queries []*sql.Query, enrichments []string) remark.Remedies {
+	readsTopic := slices.ContainsFunc(sql.Leaves(queries), func(leaf *sql.Query) bool { return !leaf.FromDevices })
+	devices := !readsTopic && d.Payload().IsJSON()
 	if d.Repair != 0 {
-		return remark.Remedies{Repairing: true}
+		return remark.Remedies{Repairing: true, Devices: devices}
 	}
+
 	repaired := *d
 	repaired.Repair, repaired.Rules = d.Late+windows.Day, windows.NewestRules // an apply with repair switches the rules
 	err := CheckRepair(&repaired, queries, enrichments)
@@ -70,7 +73,7 @@ func RemediesOf(d *Definition, queries []*sql.Query, enrichments []string) remar
 	runsOverThePast := !slices.ContainsFunc(queries, func(q *sql.Query) bool { return !q.RunsOverThePast() })
 	hasPastWindows := !d.Messages && slices.ContainsFunc(queries, (*sql.Query).KeepsState)
 	queryHelps := err != nil && runsOverThePast && hasPastWindows
-	return remark.Remedies{Repair: err == nil && !d.Messages, Grace: windowed && !final, Query: queryHelps}
+	return remark.Remedies{Repair: err == nil && !d.Messages, Grace: windowed && !final, Query: queryHelps, Devices: devices}
 }
 
 // handOutRemarks moves what the shared timeline has counted to each of its pipelines.

@@ -290,7 +290,7 @@ func newPipelineListCmd(a *cli.App) *cobra.Command {
 				if p.Format != pipeline.JSON {
 					source += " (" + p.Format.String() + ")"
 				}
-				w.Printf("%s\t%s\t%s\t%s\t%d\t%s\t%s\n", p.Name, p.State, source, strings.Join(p.Into, ","), lag, watermark, config.OneLine(pipelineNotes(&p)))
+				w.Printf("%s\t%s\t%s\t%s\t%d\t%s\t%s\n", p.Name, p.State, source, strings.Join(p.Into, ","), lag, watermark, config.OneLine(causeOf(&p)))
 			}
 			return w.Flush()
 		})
@@ -304,15 +304,6 @@ func sourcesOf(p *pipelineapi.Pipeline) []string {
 		return p.Sources
 	}
 	return []string{p.Source}
-}
-
-// pipelineNotes are why it does not run, then what is probably not meant.
-func pipelineNotes(p *pipelineapi.Pipeline) string {
-	notes := slices.Concat(catchUpNotes(p), repairNotes(p), p.Remarks)
-	if p.Cause != "" {
-		notes = append([]string{p.Cause}, notes...)
-	}
-	return strings.Join(notes, "; ")
 }
 
 // pipelineProgress is the sum of lags and the oldest watermark: what waits for the

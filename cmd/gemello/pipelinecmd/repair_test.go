@@ -30,7 +30,7 @@ func TestRepairFillsAndCorrectsAPipelineWithoutTheSetting(t *testing.T) {
 	n.Must(t, "pipeline", "apply", "p", "--query", fmt.Sprintf(query, "n * 10", "WHERE n < 4"))
 	n.Expect(t, cli.ExitDone, "", "pipeline repair p --from -6d", "3 rows changed (0 added, 2 corrected, 1 withdrawn)")
 	n.Expect(t, cli.ExitDone, "", "pipeline repair p --cancel", "canceled")
-	n.Expect(t, cli.ExitDone, "", "pipeline list", "!will be repaired")
+	n.Expect(t, cli.ExitDone, "", "pipeline show p", "!will be repaired")
 	n.Expect(t, cli.ExitDone, "", "audit", "try-repair", "cancel-repair")
 
 	n.Must(t, "pipeline", "apply", "copy", "--query", "SELECT n INTO copies FROM devices")

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/windows/doubts"
+	"github.com/gemello/gemello/windows/remark"
 )
 
 // print writes the warnings of a request that has ended, and its result unless the command prints JSON.
@@ -21,7 +23,7 @@ func (c repairCommand) print(r *pipelineapi.Repair) error {
 		fmt.Fprintf(c.App.Stderr, "%s: warning: %s\n", c.name, config.OneLine(kept.Text()))
 	}
 	for _, warning := range r.Warnings {
-		fmt.Fprintf(c.App.Stderr, "%s: warning: %s\n", c.name, config.OneLine(warning))
+		fmt.Fprintf(c.App.Stderr, "%s: %s\n", c.name, remark.Labeled(config.OneLine(warning)))
 	}
 	if c.JSON {
 		return nil
@@ -93,7 +95,13 @@ const maxShownDoubts = 20
 
 // doubtLines describes the doubtful windows of a pipeline, for the table of "pipeline show".
 func doubtLines(p *pipelineapi.Pipeline) (lines [][2]string) {
-	for _, d := range p.Doubts[:min(len(p.Doubts), maxShownDoubts)] {
+	// Each late reading of an open window is pending until the window closes, and a note has their number.
+	isOfOpenWindow := func(d pipelineapi.DoubtfulWindows) bool {
+		return d.State == string(doubts.Pending) && d.From.After(time.Now())
+	}
+	listed := slices.DeleteFunc(slices.Clone(p.Doubts), isOfOpenWindow)
+
+	for _, d := range listed[:min(len(listed), maxShownDoubts)] {
 		ends := "by " + d.To.Format(time.RFC3339)
 		switch {
 		case d.From.Equal(d.To):
@@ -106,7 +114,7 @@ func doubtLines(p *pipelineapi.Pipeline) (lines [][2]string) {
 		lines = append(lines, [2]string{d.State, config.OneLine(text)})
 	}
 
-	if more := len(p.Doubts) - maxShownDoubts; more > 0 {
+	if more := len(listed) - maxShownDoubts; more > 0 {
 		lines = append(lines, [2]string{"doubtful", plural.Count(more, "more range") + "; --json lists all"})
 	}
 	return lines
@@ -149,10 +157,15 @@ func repairNotes(p *pipelineapi.Pipeline) (notes []string) {
 	if s.Due > 0 {
 		notes = append(notes, "repairing "+plural.Count(s.Due, "range")+" of windows")
 	}
-	if s.Open > 0 {
-		notes = append(notes, plural.Count(s.Open, "range")+" of open windows will be repaired after closing")
-	}
 	return notes
+}
+
+// openRepairNotes describe the repairs that wait for their windows to close, which is too usual for the list.
+func openRepairNotes(p *pipelineapi.Pipeline) []string {
+	if p.Repairs == nil || p.Repairs.Open == 0 {
+		return nil
+	}
+	return []string{plural.Count(p.Repairs.Open, "range") + " of open windows will be repaired after closing"}
 }
 
 // repairsOf sums up the automatic repairs of a pipeline, or returns "" for none.

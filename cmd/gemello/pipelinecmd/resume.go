@@ -85,7 +85,7 @@ func newPipelineResumeCmd(a *cli.App) *cobra.Command {
 				return fmt.Errorf("cannot decode the pipeline in the node's response: %w", err)
 			}
 			if p.State != "running" {
-				fmt.Fprintf(a.Stderr, "%s: %s\n", p.Name, config.OneLine(strings.TrimSuffix(p.State+": "+pipelineNotes(&p), ": ")))
+				fmt.Fprintf(a.Stderr, "%s: %s\n", p.Name, config.OneLine(strings.TrimSuffix(p.State+": "+causeOf(&p), ": ")))
 			}
 			_, err := fmt.Fprintf(a.Stdout, "resumed %s\n", p.Name)
 			return err

@@ -16,7 +16,6 @@ import (
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/device/resource"
-	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/duration"
 	"github.com/gemello/gemello/internal/printable"
 )
@@ -52,8 +51,8 @@ func newPipelineShowCmd(a *cli.App) *cobra.Command {
 				{"delay", delayOf(&p)}, {"repair", briefDuration(p.Repair)}, {"so far", soFarOf(&p)},
 				{"late", p.Late + ", " + p.OnLate}, {"out of order", p.OutOfOrder + ", " + p.OnOutOfOrder}, {"early", p.Early + ", " + p.OnEarly},
 				{"duplicates", duplicatesOf(&p)}, {"tombstones", tombstonesOf(&p)}, {"repaired", repairsOf(&p)},
-				{"snapshots", snapshotsOf(&p)}, {"shuffle", shuffleOf(&p)}, {"SQL rules", rulesOf(&p)}, {"note", config.OneLine(pipelineNotes(&p))},
-			}, doubtLines(&p), c.Links(ctx, resource.Pipeline.Named(p.Name))) {
+				{"snapshots", snapshotsOf(&p)}, {"shuffle", shuffleOf(&p)}, {"SQL rules", rulesOf(&p)},
+			}, remarkLines(&p), doubtLines(&p), c.Links(ctx, resource.Pipeline.Named(p.Name))) {
 				if line[1] != "" {
 					w.Printf("%s\t%s\n", line[0], line[1])
 				}

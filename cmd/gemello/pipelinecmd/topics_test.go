@@ -75,8 +75,8 @@ func TestCheckApplyAndListShowWarnings(t *testing.T) {
 	if code, _, stderr := n.Run(t, "", "pipeline", "apply", "p", "--query", query); code != cli.ExitDone || strings.Count(stderr, warning) != 1 {
 		t.Errorf("apply: code %d, %s", code, stderr)
 	}
-	if list := n.Must(t, "pipeline", "list"); !strings.Contains(list, warning) {
-		t.Errorf("list: %s", list)
+	if list := n.Must(t, "pipeline", "show", "p"); !strings.Contains(list, warning) {
+		t.Errorf("show: %s", list)
 	}
 	var list []pipelineapi.Pipeline
 	if err := json.Unmarshal([]byte(n.Must(t, "pipeline", "list", "--json")), &list); err != nil || len(list) != 1 || len(list[0].Remarks) != 1 || !strings.Contains(list[0].Remarks[0], warning) {

@@ -85,3 +85,6 @@ export function definition({ query: text, late, outOfOrder, early, onLate, onOut
 
 /** Decodes whether a remark needs no attention. The API says so only by a prefix, `remark.Note` in Go. */
 export const isNote = (/** @type {string} */ remark) => remark.startsWith('note: ');
+
+/** Returns the problems of a pipeline that its state and cause do not show already. */
+export const problemsBesideState = (/** @type {import('../api').Pipeline} */ p) => (p.problems ?? []).filter((problem) => !['pipelineSuspended', 'pipelineWaiting'].includes(problem.code));

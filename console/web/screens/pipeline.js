@@ -15,7 +15,7 @@ import { fallen } from './pipeline-aside.js';
 import { stages } from './pipeline-graph.js';
 import { outcome } from './pipeline-outcome.js';
 import { picture } from './pipeline-picture.js';
-import { actorsOf, hasFixedWindows, holdsRows, isNote, pipelineState, policies, query, timed } from './pipeline-query.js';
+import { actorsOf, hasFixedWindows, holdsRows, isNote, pipelineState, policies, problemsBesideState, query, timed } from './pipeline-query.js';
 import { references } from './pipeline-references.js';
 import { timeline } from './pipeline-time.js';
 import { apart } from './pipeline-windows.js';
@@ -116,7 +116,7 @@ export async function open(page, place, signal) {
         h('p', {}, h('b', {}, 'Catching up'), `: ${p.catchUp.percent}% done, ${counted(p.catchUp.left, 'record')} left. Other pipelines are not delayed.`),
         h('progress', { 'aria-label': 'Progress of catching up', max: 100, value: p.catchUp.percent })),
       p.switch?.pending && p.switch.at && h('div', { class: 'problem yet', role: 'status', key: 'switch' }, h('p', {}, 'The query was changed. The previous query writes the rows up to the event time ', h('span', { class: 'm', title: iso(p.switch.at) }, when(p.switch.at)), ', and this query writes the later rows.')),
-      (p.remarks ?? []).map((text) => h('div', { class: isNote(text) ? 'empty' : 'problem yet', key: text }, h('p', {}, sentence(text)))),
+      remarksOf(p),
       Boolean(p.newerRules?.length) && may('upgrade_pipeline') && h('div', { class: 'problem yet', key: 'rules' },
         h('p', {}, 'Switching to the new SQL rules recomputes the open windows and cannot be undone. Changing the query also switches to the new rules.'),
         h('button', { type: 'button', click: upgrade }, 'Switch to the new rules'), state.upgradeFailed && h('p', { class: 'bad', role: 'alert' }, state.upgradeFailed)),
@@ -320,3 +320,18 @@ const list = (all) => all.map((one, i) => [i > 0 && (i === all.length - 1 ? ' an
 const units = { 1000: ['1 second', 'second'], 60_000: ['1 minute', 'minute'], 3600_000: ['1 hour', 'hour'], 86400_000: ['1 day', 'day'] };
 /** @param {number} t in ms @param {boolean} [every] */
 const length = (t, every = false) => units[t]?.[every ? 1 : 0] ?? (t > 120_000 ? duration(t) : `${count(t / 1000, 3)} seconds`);
+
+/** Shows each problem with its action, and its details on request. The remarks that no problem explains follow.
+ * @param {import('../api').Pipeline} p */
+function remarksOf(p) {
+  const problems = problemsBesideState(p);
+  const explained = new Set(problems.flatMap((problem) => problem.details ?? []));
+  const others = (p.remarks ?? []).filter((text) => !explained.has(text));
+
+  return [
+    problems.map(({ code, message, action, details }) => h('div', { class: 'problem yet', key: code },
+      h('p', {}, h('b', {}, sentence(message)), ' ', sentence(action)),
+      details && h('details', {}, h('summary', {}, 'Details'), details.map((text) => h('p', {}, sentence(text)))))),
+    others.map((text) => h('div', { class: isNote(text) ? 'empty' : 'problem yet', key: text }, h('p', {}, sentence(text)))),
+  ];
+}

@@ -9,7 +9,7 @@ import { may } from '../base/rights.js';
 import { rows } from '../base/rows.js';
 import { view } from '../base/state.js';
 import { behind, hub } from '../frame/hub.js';
-import { isNote, pipelineState } from './pipeline-query.js';
+import { pipelineState, problemsBesideState } from './pipeline-query.js';
 import { pipelineRates } from './pipelines-reading.js';
 import { registries } from './pipelines-registries.js';
 import { lastWindow } from './pipelines-window.js';
@@ -27,12 +27,12 @@ export function open(page, place, signal) {
   const table = rows({
     label: 'Pipelines', signal, key: (/** @type {Pipeline} */ p) => p.name,
     columns: [{ title: 'Pipeline', width: 'minmax(160px, 2fr)' }, { title: 'State', width: '112px' }, { title: 'Input records', width: '104px', class: 'n' }, { title: 'Result rows', width: '104px', class: 'n' },
-      { title: 'Input watermark delay', width: '156px', class: 'n' }, { title: 'Output topics', width: 'minmax(100px, 2fr)' }, { title: 'Warnings', width: 'minmax(120px, 3fr)' }],
+      { title: 'Input watermark delay', width: '156px', class: 'n' }, { title: 'Output topics', width: 'minmax(100px, 2fr)' }, { title: 'Problems', width: 'minmax(120px, 3fr)' }],
     cells: (p) => [
       h('a', { href: href('pipelines', p.name) }, p.name),
       pipelineState(p),
       rate(rates.input(p.name)), rate(rates.output(p.name)), h('span', { class: 'time' }, duration(behind(p))), p.into?.map((t, i) => [i > 0 && ', ', h('a', { href: href('results', t), title: `View the results in ${t}` }, t)]),
-      h('span', { class: p.state === 'suspended' ? 'bad' : isNote(remarks(p)) ? '' : 'late', title: remarks(p) }, remarks(p)),
+      h('span', { class: p.state === 'suspended' ? 'bad' : p.problems?.length ? 'late' : '', title: remarks(p) }, remarks(p)),
     ],
     open: (p) => go('pipelines', p.name),
   });
@@ -42,7 +42,7 @@ export function open(page, place, signal) {
     return [
       h('div', { class: 'title' }, h('h1', {}, 'Pipelines'), all && h('span', {}, `${count(all.length - ill)} running${ill ? `, ${count(ill)} not running` : ''}`),
         h('span', { class: 'end' },
-          (all?.length ?? 0) > 8 && h('input', { type: 'search', 'aria-label': 'Find a pipeline', placeholder: 'Name, topic or warning', value: state.find, input: (e) => { state.find = e.currentTarget.value; amend({ find: state.find }); show(); } }),
+          (all?.length ?? 0) > 8 && h('input', { type: 'search', 'aria-label': 'Find a pipeline', placeholder: 'Name, topic or problem', value: state.find, input: (e) => { state.find = e.currentTarget.value; amend({ find: state.find }); show(); } }),
           may('apply_pipeline') && h('button', { type: 'button', 'aria-expanded': state.making, click: () => { state.making = !state.making; redraw(); requestAnimationFrame(() => /** @type {HTMLElement | null} */ (page.querySelector('.making input'))?.focus()); } }, 'New pipeline'))),
       state.making && h('form', { class: 'sheet making', submit: (e) => { e.preventDefault(); if (NAME.test(state.name)) go('pipelines', state.name, { do: 'edit' }); } },
         h('label', {}, 'Name ', h('input', { value: state.name, pattern: NAME.source.slice(1, -1), required: true, maxlength: 64, spellcheck: 'false', autocomplete: 'off', autofocus: true, title: 'Use letters, digits, hyphens, underscores and dots.', input: (e) => { state.name = e.currentTarget.value; redraw(); } })),
@@ -74,4 +74,4 @@ const rate = (n) => (isNaN(n) ? '–' : `${count(n, n < 100 ? 1 : 0)} /s`);
 /** @param {Pipeline} p */
 const repairing = ({ repairs }) => repairs?.due || repairs?.requests?.some((r) => r.state === 'running');
 /** @param {Pipeline} p */
-const remarks = (p) => [p.catchUp && `${p.catchUp.percent}% done, ${count(p.catchUp.left)} records left`, repairing(p) && 'repairing past windows', p.cause, ...p.remarks ?? []].filter(Boolean).join('; ');
+const remarks = (p) => [p.catchUp && `${p.catchUp.percent}% done, ${count(p.catchUp.left)} records left`, repairing(p) && 'repairing past windows', p.cause, ...problemsBesideState(p).map((problem) => problem.message)].filter(Boolean).join('; ');

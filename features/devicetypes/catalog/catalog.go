@@ -22,7 +22,7 @@ import (
 )
 
 // Prefix begins the key of a type's setting, and is followed by the type's name.
-const Prefix = "device-type/"
+const Prefix = settings.DeviceType
 
 // MaxTypes is how many types a hub can have.
 const MaxTypes = 200

@@ -4,6 +4,9 @@ import (
 	"context"
 	"slices"
 
+	"github.com/gemello/gemello/features/repair/graph"
+	"github.com/gemello/gemello/windows/remark"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/doubts"
@@ -15,7 +18,13 @@ func (f *Follower) Describe(ctx context.Context, list []pipelineapi.Pipeline) {
 	for i := range list {
 		p := &list[i]
 		for _, gap := range f.doubtsOf(new(f.o.Settings.Course(p.Name))) {
-			p.Remarks = slices.Concat([]string{gap.Text + "; " + doubts.AcceptAdvice(p.Name)}, p.Remarks)
+			text := gap.Text + "; " + doubts.AcceptAdvice(p.Name)
+			p.Remarks = slices.Concat([]string{text}, p.Remarks)
+			p.Problems = warning.Merge(p.Problems, warning.Problem{
+				Code: doubts.RestoredRows, Subject: remark.Subject(p.Name), Severity: warning.Major, Affected: 1, Details: []string{text},
+				Message: "a restore from a backup has put rows or the state of actors in doubt",
+				Action:  "check them, and run 'gemello pipeline repair " + p.Name + " --accept'",
+			})
 			p.AwaitsAccept = true
 		}
 
@@ -30,17 +39,24 @@ func (f *Follower) Describe(ctx context.Context, list []pipelineapi.Pipeline) {
 				p.Remarks = append(p.Remarks, err.Error())
 				return
 			}
-			describeTable(p, table)
+			describeTable(p, table, g)
 		}
 	}
 }
 
-func describeTable(p *pipelineapi.Pipeline, table doubts.Table) {
+func describeTable(p *pipelineapi.Pipeline, table doubts.Table, g *graph.Graph) {
 	table.Writers = slices.DeleteFunc(slices.Clone(table.Writers), func(w doubts.Writer) bool { return w.Pipeline != p.Name })
 
 	// A list shows only the first remark, which must not be a mere note.
-	if w, found := table.Warning(table.Reported(doubts.Selection{Ends: windows.AllTime()})); found {
+	reported := table.Reported(doubts.Selection{Ends: windows.AllTime()})
+	if w, found := table.Warning(reported); found {
 		p.Remarks = slices.Concat([]string{w.Message}, p.Remarks)
+	}
+
+	// A doubt from further up the chain is the problem of that pipeline, whose repair goes on down the chain.
+	own := reported.Where(func(e doubts.Entry) bool { return e.Pipeline == p.Name || g.Pipeline(e.Pipeline) == nil })
+	if problem, found := table.Problem(p.Name, own); found {
+		p.Problems = warning.Merge(p.Problems, problem)
 	}
 
 	for _, w := range table.Writers {

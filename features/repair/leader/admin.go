@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/api/pipelineapi"
@@ -230,6 +231,7 @@ func (s *Service) Describe(ctx context.Context, list []pipelineapi.Pipeline) {
 		}
 		if p.Repairs != nil { // a list shows only the first remark, which must not be a mere note
 			p.Remarks = slices.Concat(schedule.Remarks(p.Repairs, s.now()), p.Remarks)
+			p.Problems = warning.Merge(p.Problems, schedule.Problems(p.Name, p.Repairs, s.now())...)
 		}
 	}
 }

@@ -119,5 +119,8 @@ func TestKeptRowsAreRemarkedDownAChain(t *testing.T) {
 				t.Errorf("%s has the remarks %q and the doubts %+v", list[i].Name, list[i].Remarks, list[i].Doubts)
 			}
 		}
+		if len(list[0].Problems) != 1 || list[1].Problems != nil {
+			t.Errorf("the writer has the problems %+v, and its reader %+v; want the cause once", list[0].Problems, list[1].Problems)
+		}
 	})
 }

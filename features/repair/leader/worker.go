@@ -240,7 +240,7 @@ func (w *worker) show() {
 		problem = cmp.Or(w.waitingFor, problem)
 	}
 
-	status := w.ledger.Status(w.closed, problem, w.now())
+	status := w.ledger.Status(w.name, w.closed, problem, w.now())
 	if hasNews := !w.ledger.IsBlank() || problem != "" || len(status.Kept) > 0; !hasNews {
 		status = nil
 	}

@@ -63,6 +63,7 @@ func (l *Ledger) NoteRemarks(p Piece, remarks remark.Tally, now time.Time) {
 
 		c.N = max(c.N, list[i].N)
 		c.Span = max(c.Span, list[i].Span)
+		c.Oldest = min(c.Oldest, list[i].Oldest)
 		list[i] = c
 	}
 	*found = list
@@ -73,6 +74,4 @@ func (f Findings) current(now time.Time) Findings {
 	return slices.DeleteFunc(slices.Clone(f), func(c remark.Count) bool { return now.Sub(c.Last.Time()) > findingLife })
 }
 
-func (f Findings) warnings(now time.Time) []string {
-	return remark.Tally{Counts: f.current(now)}.Lines("during a repair, at least ")
-}
+func (f Findings) tally(now time.Time) remark.Tally { return remark.Tally{Counts: f.current(now)} }

@@ -13,7 +13,7 @@ func TestFindingsNameTheSenderButQuoteNoReading(t *testing.T) {
 
 	l := ledgerWith()
 	l.NoteRemarks(Piece{}, remarks, present)
-	shown := strings.Join(l.Findings.warnings(present), "")
+	shown := strings.Join(l.Status("p", year, "", present).Warnings, "")
 	if strings.Contains(shown, "away") || !strings.Contains(shown, `could not be read, from "home"`) {
 		t.Errorf("the status says: %s", shown)
 	}

@@ -180,10 +180,10 @@ func TestADeviceThatIsAlwaysLateCausesFewRepairsAndIsNamed(t *testing.T) {
 			l.Mark(hourly, []marks.Mark{late("always", at, at)}, now)
 			drain(l, windows.TickOf(now), now)
 		}
-		if s := l.Status(year, "", now); s.Repairs < 60 || s.Repairs > 90 || !slices.Equal(s.Devices, []string{"always"}) {
+		if s := l.Status("p", year, "", now); s.Repairs < 60 || s.Repairs > 90 || !slices.Equal(s.Devices, []string{"always"}) {
 			t.Errorf("ten minutes give %d repairs, and name %v", s.Repairs, s.Devices)
 		}
-		if s := l.Status(year, "", now.Add(3*time.Hour)); s.Devices != nil {
+		if s := l.Status("p", year, "", now.Add(3*time.Hour)); s.Devices != nil {
 			t.Errorf("%v are still named", s.Devices)
 		}
 	}
@@ -200,7 +200,7 @@ func TestLateDevicesAreNamedInALargeFleet(t *testing.T) {
 		}
 		send("occasional", c.occasional, 2)
 		send("always", c.always, namedAfter)
-		if named := l.Status(year, "", now).Devices; len(named) != min(c.always, maxNamed) {
+		if named := l.Status("p", year, "", now).Devices; len(named) != min(c.always, maxNamed) {
 			t.Errorf("%+v: %v are named", c, named)
 		}
 	}
@@ -284,7 +284,7 @@ func TestPendingWorkFollowsEdits(t *testing.T) {
 	l.Abandon("the query has an actor", present)
 	expectEntries(t, l.Queue())
 	expectEntries(t, l.Tables[0].Entries, "a 48-72 outdated input-changed")
-	if got := Remarks(l.Status(year, "", present), present); !slices.Equal(got, []string{"the last requested repair has failed: the query has an actor"}) {
+	if got := Remarks(l.Status("p", year, "", present), present); !slices.Equal(got, []string{"the last requested repair has failed: the query has an actor"}) {
 		t.Errorf("the remarks are %q", got)
 	}
 }
@@ -301,7 +301,7 @@ func TestKeptRowsStayInDoubtUntilARequestComputesThem(t *testing.T) {
 
 	request(t, l, "r", 0, 2*hour)
 	drain(l, year, present)
-	shown := l.Status(year, "", present.AddDate(1, 0, 0)).Kept
+	shown := l.Status("p", year, "", present.AddDate(1, 0, 0)).Kept
 	if len(shown) != maxReports+1 || shown[0].Reason != "reason 2" {
 		t.Fatalf("after a year, the reports are %v", shown)
 	}
@@ -340,14 +340,14 @@ func TestFindingsLastForAWeekOrUntilAnEdit(t *testing.T) {
 		l.NoteRemarks(Piece{}, remark.Tally{Counts: []remark.Count{{Kind: remark.Restart, N: n}}}, present)
 		l.NoteRemarks(Piece{Request: r}, remark.Tally{Counts: []remark.Count{{Kind: remark.NoTime, N: n}}}, present)
 	}
-	status := l.Status(year, "", present)
+	status := l.Status("p", year, "", present)
 	remarks := Remarks(status, present)
 	for want, got := range map[string][]string{"at least 5 drops": remarks, "at least 5 records had no": status.Requests[0].Warnings} {
 		if len(got) != 1 || !strings.Contains(got[0], want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
-	if got := l.Status(year, "", present.Add(2*findingLife)).Warnings; got != nil {
+	if got := l.Status("p", year, "", present.Add(2*findingLife)).Warnings; got != nil {
 		t.Errorf("after two weeks, the warnings are %q", got)
 	}
 	l.Follow(daily, 8)

@@ -1,23 +1,19 @@
 package schedule
 
 import (
-	"slices"
-	"strings"
 	"time"
 
+	"github.com/gemello/gemello/windows/remark"
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/windows"
 )
 
 // Status describes the ledger. Later changes of the ledger do not affect the result.
-func (l *Ledger) Status(closed windows.Tick, problem string, now time.Time) *pipelineapi.RepairStatus {
-	result := l.Result
-	result.Kept = l.keptWindows()
+func (l *Ledger) Status(pipeline string, closed windows.Tick, problem string, now time.Time) *pipelineapi.RepairStatus {
 	s := &pipelineapi.RepairStatus{
 		Problem:      problem,
 		Repairs:      l.Repairs,
 		Newest:       l.Newest,
-		RepairResult: result.shownWith(l.Findings.warnings(now)),
 		Devices:      l.namedSenders(now),
 	}
 
@@ -34,8 +30,12 @@ func (l *Ledger) Status(closed windows.Tick, problem string, now time.Time) *pip
 	}
 
 	for _, r := range l.Requests {
-		s.Requests = append(s.Requests, r.shown(problem, now))
+		s.Requests = append(s.Requests, r.shown(pipeline, problem, now))
 	}
+
+	result := l.Result
+	result.Kept = l.keptWindows()
+	s.RepairResult = result.shownWith(pipeline, l.Findings.tally(now).Without(s.HasCured), now)
 	return s
 }
 
@@ -51,11 +51,11 @@ func (l *Ledger) keptWindows() (kept []Report) {
 	return kept
 }
 
-func (r *Request) shown(problem string, now time.Time) pipelineapi.Repair {
+func (r *Request) shown(pipeline, problem string, now time.Time) pipelineapi.Repair {
 	shown := pipelineapi.Repair{
 		ID: r.ID, RepairRequest: r.RepairRequest, Created: r.Created,
 		State: r.State, Cause: r.Cause, Percent: r.percent(),
-		RepairResult: r.shownWith(r.Findings.warnings(now)), OpenFrom: r.OpenFrom,
+		RepairResult: r.shownWith(pipeline, r.Findings.tally(now), now), OpenFrom: r.OpenFrom,
 		Chain: r.Chain, Accepted: r.Accepted, Totals: r.Totals,
 	}
 	if r.State == pipelineapi.RepairRunning {
@@ -75,10 +75,15 @@ func (r *Request) percent() int {
 	return int(min(99, max(100*float64(passed)/float64(whole), 0)))
 }
 
-func (r *Result) shownWith(warnings []string) pipelineapi.RepairResult {
+func (r *Result) shownWith(pipeline string, findings remark.Tally, now time.Time) pipelineapi.RepairResult {
+	const prefix = "during a repair, at least "
+	remedies := remark.Remedies{Repairing: true}
+
 	shown := pipelineapi.RepairResult{
 		Added: r.Added, Changed: r.Changed, Withdrawn: r.Withdrawn, Unchanged: r.Unchanged,
-		Incomplete: r.Incomplete, Emptied: r.Emptied, Warnings: warnings,
+		Incomplete: r.Incomplete, Emptied: r.Emptied,
+		Warnings: findings.LastingLines(prefix, windows.TickOf(now), remedies),
+		Findings: findings.Problems(pipeline, prefix, windows.TickOf(now), remedies),
 	}
 	for _, k := range r.Kept {
 		shown.Kept = append(shown.Kept, k.shown())
@@ -91,32 +96,4 @@ func (k *Report) shown() pipelineapi.KeptRows {
 		Reason: shortened(k.Reason.Text()), Code: string(k.Reason.Code),
 		From: k.Ends.First().Time(), To: k.Ends.Last().Time(), Rows: k.Rows, At: k.At,
 	}
-}
-
-// Remarks returns the warnings that follow from a status. They include a failure of the newest request,
-// because nobody may have waited for that request.
-func Remarks(s *pipelineapi.RepairStatus, now time.Time) (remarks []string) {
-	if s.Problem != "" {
-		remarks = append(remarks, "repairs are delayed: "+s.Problem)
-	}
-	if len(s.Devices) > 0 {
-		remarks = append(remarks, "late readings of "+strings.Join(s.Devices, ", ")+" keep causing repairs; check the clock of each device, or raise delay")
-	}
-
-	newest := newestRequest(s, now)
-	if newest.State == pipelineapi.RepairFailed {
-		remarks = append(remarks, "the last requested repair has failed: "+newest.Cause)
-	}
-
-	return append(remarks, s.Warnings...)
-}
-
-// newestRequest returns the newest recent request that is no dry run, or the zero value.
-func newestRequest(s *pipelineapi.RepairStatus, now time.Time) pipelineapi.Repair {
-	for _, r := range slices.Backward(s.Requests) {
-		if !r.DryRun && now.Sub(r.Created) <= findingLife {
-			return r
-		}
-	}
-	return pipelineapi.Repair{}
 }

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/gemello/gemello/windows/remark"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/repair/graph"
@@ -69,8 +71,16 @@ func (s *Service) Describe(list []pipelineapi.Pipeline) {
 	g := s.o.Doubts.Settings().Graph()
 	for i := range list {
 		p := &list[i]
-		if err := obstacleTo(g, p.Name); err != nil {
-			p.Remarks = slices.Insert(p.Remarks, 0, "queries lack the open windows, because "+err.Error())
+		err := obstacleTo(g, p.Name)
+		if err == nil {
+			continue
 		}
+
+		text := "queries lack the open windows, because " + err.Error()
+		p.Remarks = slices.Insert(p.Remarks, 0, text)
+		p.Problems = warning.Merge(p.Problems, warning.Problem{
+			Code: "openRowsMissing", Subject: remark.Subject(p.Name), Severity: warning.Minor, Details: []string{text},
+			Message: warning.Clause(text), Action: "correct the chain of pipelines, or remove the setting so_far",
+		})
 	}
 }

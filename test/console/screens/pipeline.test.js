@@ -129,6 +129,18 @@ test('a suspended pipeline says why and what to do, and is resumed', async () =>
   await node.close();
 });
 
+test('a problem shows its action, and its example only on request', async () => {
+  const long = 'in the last 7 days, 3 records arrived late (example from "m1")';
+  const problems = [{ code: 'lateRecords', subject: 'pipeline p', severity: 'major', message: '3 records were moved', action: 'raise delay', details: [long] }];
+  const p = pipeline({ remarks: [long], problems });
+  const { node, page } = await mocked({ 'GET pipelines/p': (/** @type {any} */ _, /** @type {any} */ a) => a.json(p) }, '#/pipelines/p');
+  await page.getByText('3 records were moved. Raise delay.').waitFor();
+  ok(!await page.getByText('example from').isVisible());
+  await page.locator('.problem summary').click();
+  ok(await page.getByText('example from').isVisible());
+  await node.close();
+});
+
 test('a pipeline with older SQL rules is switched to the new rules', async () => {
   const p = pipeline({ rules: 3, newerRules: ['MIN and MAX return a string unchanged'] });
   const { node, page } = await mocked({ 'GET pipelines/p': (/** @type {any} */ _, /** @type {any} */ a) => a.json(p), 'POST pipelines/p/upgrade': (/** @type {any} */ _, /** @type {any} */ a) => a.json(Object.assign(p, { rules: 4, newerRules: [] })) }, '#/pipelines/p');
