@@ -38,7 +38,7 @@ func TestTheLogWarnsOnceAboutAStoredPipelineAtStartup(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t)
 	h.start()
-	h.apply("long", "SELECT deviceId, COUNT(*) AS n INTO o FROM devices GROUP BY deviceId, TumblingWindow(day, 8)")
+	h.apply("long", "SELECT deviceId, 1 / 2 AS n INTO o FROM devices")
 	h.stop()
 	var log queryWarnings
 	h.startWith(func(o *actors.Options) { o.Logger = slog.New(&log) })
@@ -47,8 +47,8 @@ func TestTheLogWarnsOnceAboutAStoredPipelineAtStartup(t *testing.T) {
 	}
 	h.stop()
 	got := strings.Split(log.text.String(), "\n") // the harness sets late
-	if len(got) != 5 || got[0] != "long" || !strings.HasPrefix(got[1], "line 1, column 71: the window is longer than 7 days") ||
-		got[2] != "long" || !strings.HasPrefix(got[3], "line 1, column 44: the setting late has no effect") {
+	if len(got) != 5 || got[0] != "long" || !strings.Contains(got[1], "a division of integers drops the remainder") ||
+		got[2] != "long" || !strings.HasPrefix(got[3], "line 1, column 41: the setting late has no effect") {
 		t.Errorf("the log has %q", got)
 	}
 }

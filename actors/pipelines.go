@@ -1,9 +1,13 @@
 package actors
 
 import (
+	"slices"
+	"strings"
+
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/partition/twinhistory"
+	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/actors/schemastore"
 	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/actors/streams/catalog"
@@ -32,6 +36,9 @@ func (n *Node) openPipelines(feed *host.Feed) {
 		Enrichments:    func() []twinhistory.Enrichment { return routing().Routing.BuiltinEnrichments(o.Hub) },
 		CurrentTwin:    n.Registry.Twin,
 		ListeningSince: n.outages.ListeningSince,
+		IsTypeField: func(name string) bool {
+			return slices.ContainsFunc(n.Registry.TypeFields(), func(f registry.TypeField) bool { return strings.EqualFold(f.Name, name) })
+		},
 	}, o.Registerer)
 
 	n.Runner = streams.New(n.ctx, n.Catalog, streams.Options{

@@ -216,12 +216,7 @@ func (u *compilation) analyticOver(x *syntax.Call, name string, over *syntax.Ove
 	case over.Limit == nil:
 		return syntax.ErrorAt(x.Pos, "OVER (PARTITION BY … LIMIT DURATION(minute, 5))", "%s needs LIMIT DURATION, which says how far back it looks", name)
 	}
-	if a.Duration, err = spanTicks(*over.Limit, 1); err == nil && a.Duration > recommendedSpan {
-		w := syntax.WarningAt(over.Limit.Pos, "the duration is longer than 7 days, and the hub has to keep its state for all of that time")
-		if !slices.Contains(u.warnings, w) {
-			u.warnings = append(u.warnings, w)
-		}
-	}
+	a.Duration, err = spanTicks(*over.Limit, 1)
 	return err
 }
 

@@ -8,12 +8,8 @@ import (
 	"github.com/gemello/gemello/windows/errkind"
 )
 
-// recommendedSpan is the longest window that needs no warning; maxSpan is the
-// longest that is taken.
-const (
-	recommendedSpan = 7 * windows.Day
-	maxSpan         = 366 * windows.Day
-)
+// maxSpan is the longest window that is taken.
+const maxSpan = 366 * windows.Day
 
 // group compiles GROUP BY: the window and the keys.
 func (c *compiler) group(s *syntax.Select) error {
@@ -141,9 +137,6 @@ func (c *compiler) window(s *syntax.Select, w *syntax.WindowDef) error {
 		return err
 	}
 	def.StartInclusive = c.o.StartInclusive || s.Bounds != nil
-	if w.Kind != syntax.Tumbling || !w.Size.Unit.OfCalendar() { // a month is long on purpose, and is only one slice
-		c.warnIfLong(w, def.Size)
-	}
 	if err := def.Validate(); err != nil {
 		return syntax.ErrorAt(w.Pos, "", "%v", err)
 	}
@@ -163,12 +156,6 @@ func (c *compiler) origin() windows.Tick {
 		return 0
 	}
 	return windows.Origin
-}
-
-func (c *compiler) warnIfLong(w *syntax.WindowDef, length windows.Tick) {
-	if length > recommendedSpan && !c.o.Finite {
-		c.warn(w.Pos, "the window is longer than 7 days, and the hub has to keep its state for all of that time")
-	}
 }
 
 // spanTicks checks a span against its least value and maxSpan.

@@ -129,18 +129,17 @@ func (c *compiler) keyedWindow(s *syntax.Select, w *syntax.WindowDef) error {
 	if err != nil {
 		return err
 	}
-	longest := size
 	if w.Kind == syntax.Sliding {
 		c.q.Operator = Sliding{size}
 		c.q.limits.key, c.q.limits.windows = maxKeyRows/slidingOverlap, slidingOverlap
 	} else {
-		if longest, err = spanTicks(w.Hop, 1); err != nil {
+		longest, err := spanTicks(w.Hop, 1)
+		if err != nil {
 			return err
 		}
 		c.q.Operator = Session{Timeout: size, MaxDuration: longest, Origin: c.origin(), By: c.sessionKeys(w)}
 	}
 	c.q.Window = &windows.Window{Size: size, Hop: size, Origin: c.origin()}
-	c.warnIfLong(w, longest)
 	switch {
 	case s.Grace != nil:
 		return syntax.ErrorAt(s.Grace.Pos, "", "GRACE cannot be used with %v, whose rows are never revised; remove GRACE and raise the setting delay to wait for late records", w.Kind)

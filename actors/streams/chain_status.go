@@ -7,11 +7,11 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/partition/trial"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams/catalog"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"

@@ -5,13 +5,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gemello/gemello/windows/remark"
-	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/internal/plural"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/windows/remark"
 )
 
 // SourceWarnings returns remarks about the sources of a pipeline as warnings.
@@ -136,6 +136,6 @@ func waitingEditNote(course *settings.Course, d *pipelines.Definition) string {
 	if d.Messages {
 		remedy = "give the module another name"
 	}
-	return remark.Note + fmt.Sprintf("the change takes over at %s, the first window boundary that needs no record that retention has deleted from topic %s; "+
+	return remark.Note + fmt.Sprintf("the change takes over at %s, the first window boundary that needs no record that retention may have deleted from topic %s; "+
 		"the previous query writes the rows up to that time; to switch now and drop the open windows, %s", *run.After, run.Expired, remedy)
 }

@@ -6,15 +6,15 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/gemello/gemello/windows/remark"
-	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams/catalog"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/remark"
 )
 
 // Status is a pipeline with its state in all processes.

@@ -61,6 +61,7 @@ func openQueries(p *hub.Parts, needs Needs, stored reader.Hiding, histories *top
 			}
 			return types.Warnings(f, s)
 		},
+		OtherTypes: func(reads func(field string) bool) []string { return otherTypes(needs.Types(), reads) },
 		Holds: func(source string) []eventlog.Hold {
 			return p.Actors.HoldsBefore(logsource.TopicOf(p.Config.Hub, source))
 		},
@@ -69,6 +70,25 @@ func openQueries(p *hub.Parts, needs Needs, stored reader.Hiding, histories *top
 		Now:    func() time.Time { return p.Clock.Now().Add(max(p.Log.ClockOffset(), 0)) },
 		Logger: p.Logger, Registerer: p.Registerer,
 	})
+}
+
+// otherTypes returns the types that have no field which a query reads. A query that reads no field of any type
+// may count the readings of all. types may be nil.
+func otherTypes(types pastsql.Types, reads func(field string) bool) (names []string) {
+	if types == nil {
+		return nil
+	}
+
+	uses := types.Uses(reads)
+	for _, use := range uses {
+		if use.Drivers == nil {
+			names = append(names, use.Name)
+		}
+	}
+	if len(names) == len(uses) {
+		return nil
+	}
+	return names
 }
 
 // declaredColumns returns the fields of the device types, or the columns of the pipelines that write to a topic.

@@ -41,14 +41,14 @@ func (s *seenFields) note(fields []sql.PayloadField, env *sql.Env, first bool) [
 	return slices.DeleteFunc(fields, env.Has)
 }
 
-// warnings names the fields that had no value in any record.
-func (s *seenFields) warnings(leaves []*sql.Query) (warnings []warning.Coded) {
+// warnings names the fields that had no value in any record, unless they are known to exist. declared may be nil.
+func (s *seenFields) warnings(leaves []*sql.Query, declared func(source string) []sql.Column) (warnings []warning.Coded) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var texts []string
 	for _, leaf := range leaves {
 		for _, f := range leaf.PayloadFields() {
-			if seen, read := s.at[f.Pos]; read && !seen {
+			if seen, read := s.at[f.Pos]; read && !seen && !exists(f.Path, leaf, declared) {
 				texts = appendNew(texts, fmt.Sprintf("the field %.100s is missing or null in all records that the query read; %s", syntax.PathText(f.Path), adviceFor(f.Path, leaf)))
 			}
 		}
@@ -57,6 +57,28 @@ func (s *seenFields) warnings(leaves []*sql.Query) (warnings []warning.Coded) {
 		warnings = append(warnings, warning.Coded{Code: QueryWarning, Message: text})
 	}
 	return warnings
+}
+
+// exists reports whether a type or a pipeline declares a field, or the table of the source lists it. Other devices or
+// times then have values, and the name is no mistake.
+func exists(path []string, leaf *sql.Query, declared func(source string) []sql.Column) bool {
+	if strings.EqualFold(path[0], "time") && isListed(path, leaf) { // the table lists its own column of that name
+		return false
+	}
+
+	isDeclared := declared != nil && len(path) == 1 &&
+		slices.ContainsFunc(declared(leaf.Source), func(c sql.Column) bool { return syntax.EqualNames(c.Name, path[0]) })
+	return isDeclared || isListed(path, leaf)
+}
+
+func isListed(path []string, leaf *sql.Query) bool {
+	written := strings.Join(path, ".")
+	isTag := func(name string) bool { return strings.TrimPrefix(asWords(written), "_tags") == asWords(name) }
+	return hasName(leaf.Listed, written) || (leaf.Source == syntax.TwinsSource && slices.ContainsFunc(leaf.Listed, isTag))
+}
+
+func hasName(names []string, wanted string) bool {
+	return slices.ContainsFunc(names, func(name string) bool { return syntax.EqualNames(name, wanted) })
 }
 
 // nearestColumn returns the column that a name misspells or abbreviates, or "".
@@ -77,16 +99,10 @@ func asWords(name string) string { return "_" + strings.ToLower(strings.ReplaceA
 
 // adviceFor says what a field without a value was probably meant to be.
 func adviceFor(path []string, leaf *sql.Query) string {
-	written := strings.Join(path, ".")
-	isListed := slices.ContainsFunc(leaf.Listed, func(name string) bool {
-		return syntax.EqualNames(name, written) || (leaf.Source == syntax.TwinsSource && strings.TrimPrefix(asWords(written), "_tags") == asWords(name))
-	})
-	if near := nearestColumn(written, leaf.Listed); near != "" && !isListed {
+	if near := nearestColumn(strings.Join(path, "."), leaf.Listed); near != "" && !isListed(path, leaf) {
 		return fmt.Sprintf("the nearest column is %q", near)
 	}
 	switch name, fromDevices := strings.ToLower(path[0]), leaf.FromDevices; {
-	case isListed && name != "time":
-		return "other devices or times may have values in this column"
 	case leaf.Source == syntax.TwinsSource:
 		return "a twin's values are below tags, properties and latest, as in tags.site or latest.temperature"
 	case leaf.Strict && (name == "time" || name == "timestamp" || name == "ts"):

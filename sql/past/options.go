@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/execution"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/doubts"
@@ -63,6 +64,12 @@ type Options struct {
 	Twin func(ctx context.Context, sender device.Ref) ([]byte, error)
 	// Tags is like Twin, but also returns what is left of a deleted sender's twin. If it is nil, Twin stands in.
 	Tags func(ctx context.Context, sender device.Ref) ([]byte, error)
+	// Declared returns the fields of the device types, or the columns of the pipelines that write a topic. Those are
+	// spelled right, so they cause no warning in a range without values. It may be nil.
+	Declared func(source string) []sql.Column
+	// OtherTypes returns the device types that have no field which the query reads, unless no type has one. The failures
+	// of their drivers cause no warning. It may be nil.
+	OtherTypes func(reads func(field string) bool) []string
 	// Functions runs the JavaScript functions of [CompileOptions].
 	Functions execution.FunctionEngine
 	// Logger gets the stack of a panic; nil discards it.

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/sql/syntax"
@@ -26,20 +28,22 @@ func (r *rejects) merge(other *rejects) {
 
 // lines returns the warnings of a query. A dropped remainder is usually reported only if the field also has
 // fractions. But Avro's whole decimals are bigints, although their authors expect them to divide like decimals.
-func (r *rejects) lines(p pipeline.Payload) []string {
+func (r *rejects) lines(q *Query) []string {
 	var misfits []string
 	for _, c := range r.remarks.Counts {
 		if isMisfit(c) {
 			misfits = append(misfits, fmt.Sprintf("%s, and they count as NULL (%s); cast it to text to see them", c.Needs, exampleOf(c)))
 		}
-		if p.Format == pipeline.Avro && c.Kind == remark.Remainder {
+		if q.payload.Format == pipeline.Avro && c.Kind == remark.Remainder {
 			r.remarks.Add(&remark.Event{Kind: c.Kind, Text: c.Needs, Confirms: true})
 		}
 	}
 	slices.Sort(misfits)
 	others := r.remarks
 	others.Counts = slices.DeleteFunc(slices.Clone(others.Counts), isMisfit)
-	return append(misfits, others.Lines("")...)
+
+	readsTopic := slices.ContainsFunc(q.leaves, func(leaf *sql.Query) bool { return !leaf.FromDevices })
+	return append(misfits, others.LinesWith("", remark.Remedies{Devices: !readsTopic && q.payload.IsJSON()})...)
 }
 
 func isMisfit(c remark.Count) bool { return c.Kind == sql.Misfit || c.Kind == sql.Unproven }
@@ -111,10 +115,34 @@ func (w *worker) unreadable(reason string, payload []byte) {
 	if w.run.o.Measured && !w.wants(w.envelope.Time()) {
 		return
 	}
+	if w.isOfOtherType() {
+		return
+	}
 	if w.run.q.format.Expects(payload) {
 		payload = nil
 	}
 	w.reject(remark.Event{Kind: remark.Unreadable, Text: reason, Payload: payload})
+}
+
+// isOfOtherType reports whether the sender of the current record has a type whose readings the query has no use for.
+func (w *worker) isOfOtherType() bool {
+	readings := device.Readings(w.envelope.Readings)
+	return readings != nil && slices.Contains(w.run.otherTypes(), readings.Type())
+}
+
+// findOtherTypes returns the device types that have none of the query's fields, if another type has some.
+func (r *run) findOtherTypes() []string {
+	if r.o.OtherTypes == nil {
+		return nil
+	}
+
+	var names []string
+	for _, leaf := range r.q.leavesOf(history.Devices) {
+		for _, f := range leaf.PayloadFields() {
+			names = append(names, f.Path[0])
+		}
+	}
+	return r.o.OtherTypes(func(field string) bool { return hasName(names, field) })
 }
 
 // note counts a remark about a row or a group.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"sync/atomic"
 
 	"github.com/gemello/gemello/device"
@@ -70,12 +71,15 @@ type run struct {
 	stopped atomic.Bool
 
 	// Shared with the workers.
-	blocks  blockStore
-	twins   twinCache
-	births  *birthIndex   // nil unless the format is sparkplug
-	large   chan struct{} // has an element for each large event that is being processed
-	records atomic.Int64  // that have been read
-	read    atomic.Int64  // Progress.Read
+	blocks blockStore
+	twins  twinCache
+	births *birthIndex   // nil unless the format is sparkplug
+	large  chan struct{} // has an element for each large event that is being processed
+
+	otherTypes func() []string // see findOtherTypes
+
+	records atomic.Int64 // that have been read
+	read    atomic.Int64 // Progress.Read
 
 	total   int64 // Progress.Total
 	stats   Stats
@@ -169,6 +173,7 @@ func (q *Query) runStage(ctx context.Context, options Options, input stageInput,
 		o.Measured = false
 	}
 	r := &run{q: q, o: o, shares: sharesOf(o), wanted: out.Top, skip: out.Skip, stageInput: input, skipped: map[string]bool{}}
+	r.otherTypes = sync.OnceValue(r.findOtherTypes)
 	r.start = max(q.recordTimes(o).First(), windows.MinTick)
 	if o.replay != nil { // a pipeline has no TOP
 		r.wanted = all

@@ -47,7 +47,7 @@ func (r *run) execute(parts []*part) (err error) {
 	if r.o.replay != nil {
 		r.o.replay.Remarks.Merge(g.rejects.remarks)
 	}
-	for _, line := range g.rejects.lines(r.q.payload) {
+	for _, line := range g.rejects.lines(r.q) {
 		r.warn(warning.Coded{Code: BadRecords, Message: line})
 	}
 	if r.unnamed > 0 {
@@ -96,7 +96,7 @@ func (r *run) process(g *graph, parts []*part, queue chan<- *part) error {
 			return err
 		}
 	}
-	for _, w := range r.seen.warnings(r.q.leaves) {
+	for _, w := range r.seen.warnings(r.q.leaves, r.o.Declared) {
 		r.warn(w)
 	}
 	if r.sortsCopies() {

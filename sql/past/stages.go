@@ -84,7 +84,7 @@ func (q *Query) runStages(ctx context.Context, o Options) (Stats, error) {
 		err = context.Cause(ctx)
 	}
 	if err == nil {
-		for _, line := range s.rejects.lines(q.payload) {
+		for _, line := range s.rejects.lines(q) {
 			s.warn(warning.Coded{Code: BadRecords, Message: line})
 		}
 	}

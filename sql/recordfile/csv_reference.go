@@ -195,15 +195,12 @@ func (c *referenceColumn) isText() bool {
 	case !c.zeroFirst && likeVersionName.MatchString(c.name):
 		return true
 	}
-	twice, shorter := false, false
-	decimals := func(s string) int { return len(s) - strings.IndexByte(s, '.') }
+	twice := false
 	for s := range c.fractions {
-		twice, shorter = twice || c.fractions[s+"0"] || c.fractions[s+"00"], shorter || decimals(s) < decimals(c.padded.text)
+		twice = twice || c.fractions[s+"0"] || c.fractions[s+"00"]
 	}
 	if twice {
 		c.warn(c.padded, "looks like a version, so the whole column is read as text")
-	} else if shorter && !c.zeroFirst {
-		c.warn(c.padded, "may be a version, but is read as a number")
 	}
 	return twice
 }

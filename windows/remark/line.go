@@ -51,7 +51,7 @@ var wordings = map[Kind]wording{
 		advice: "correct the device's clock or time zone, or raise the setting early", ruleAdvice: "correct the device's clock or time zone"},
 	Ahead: {noun: record, what: "came from a clock that is up to SPAN ahead",
 		advice: "correct the device's clock or time zone"},
-	NoTime:     {noun: record, what: "had no valid event time", advice: "correct the payload or TIMESTAMP BY", ruleAdvice: "correct the payload or --timestamp-by"},
+	NoTime:     {noun: record, what: "had no valid event time", advice: "correct the payload or TIMESTAMP BY, which needs a text in ISO 8601 or a datetime", ruleAdvice: "correct the payload or --timestamp-by"},
 	NoKey:      {noun: record, what: "had no valid key", advice: "correct the payload or --key"},
 	Unreadable: {noun: record, what: "could not be read", advice: "correct the payload or the setting format", ruleAdvice: "send JSON, or let the rule read the rows of a pipeline that decodes the payload"},
 	Failed: {noun: noun{"record or row", "records or rows"}, what: "could not be processed, so values are missing from the result",

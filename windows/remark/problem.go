@@ -43,7 +43,7 @@ var causes = []cause{
 	{code: "clockAhead", severity: warning.Minor, kinds: []Kind{Ahead}, noun: record,
 		what: "counted for a time in the future", action: "correct the device's clock or time zone"},
 	{code: "noEventTime", severity: warning.Major, kinds: []Kind{NoTime}, noun: record,
-		what: "had no valid event time, and got dropped", action: "correct TIMESTAMP BY, or the time in the payload or the driver"},
+		what: "had no valid event time, and got dropped"},
 	{code: "unreadableRecords", severity: warning.Major, kinds: []Kind{Unreadable}, noun: record,
 		what: "could not be read, and went to the dead letters"},
 	{code: "failedRows", severity: warning.Major, kinds: []Kind{Failed}, noun: noun{"record or row", "records or rows"},

@@ -27,6 +27,8 @@ func (r Remedies) advice(k Kind) string {
 		return "this pipeline cannot correct its rows, so run its query with gemello sql --by measured; a longer delay helps only later records"
 	case k == Unreadable && r.Devices:
 		return correctDevice
+	case k == NoTime && r.Devices:
+		return "write TIMESTAMP BY $time, which is the time from the device's type or from an import, or correct the payload"
 	case k == Gap && r.Repairing:
 		return "if late readings fill the gap, a repair counts the step after all; otherwise " + w.advice
 	case k == PastGrace && r.Grace:
@@ -51,7 +53,7 @@ func (r Remedies) action(k Kind) string {
 		return "raise delay for later records, and query the past with 'gemello sql --by measured'"
 	case delayed:
 		return raiseDelay
-	case k == Unreadable:
+	case k == Unreadable, k == NoTime:
 		return r.advice(k)
 	case k == SkippedCorrection && r.Repair:
 		return "add the setting repair to this pipeline"

@@ -33,6 +33,8 @@ type Env struct {
 	Enrichments func() []twinhistory.Enrichment
 	// CurrentTwin reads the twin of a device or module.
 	CurrentTwin func(context.Context, device.Ref) (device.Document, error)
+	// IsTypeField reports whether a device type has a field. It may be nil.
+	IsTypeField func(name string) bool
 	// ListeningSince is passed to the actors of pipelines: see pipelines.ActorOptions.
 	ListeningSince func(windows.Tick) windows.Tick
 

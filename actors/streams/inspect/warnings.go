@@ -43,7 +43,13 @@ func (ins *Inspector) UnknownFields(ctx context.Context, d pipelines.Definition,
 func (ins *Inspector) unknownFields(ctx context.Context, d *pipelines.Definition, queries []*sql.Query, all Samples) []pipeline.Warning {
 	samples := ins.sampleSources(ctx, queries, d.Payload(), all)
 
-	list := append(fields.Unknown(d.Query, queries, samples), ins.catalog.KeyWarnings(d, queries)...)
+	// The recent messages lack a field that a type has only just got, or that only rare devices send.
+	isDeclared := func(w pipeline.Warning) bool {
+		readsTopic := slices.ContainsFunc(sql.Leaves(queries), func(leaf *sql.Query) bool { return !leaf.FromDevices })
+		return !readsTopic && ins.IsTypeField != nil && ins.IsTypeField(w.Field)
+	}
+
+	list := append(slices.DeleteFunc(fields.Unknown(d.Query, queries, samples), isDeclared), ins.catalog.KeyWarnings(d, queries)...)
 	if sample := samples[sql.DevicesSource]; sample != nil {
 		list = append(list, streams.SourceWarnings(sample.TwoSeriesIn(queries).Lines("among the newest messages, "))...)
 	}

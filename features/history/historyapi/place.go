@@ -85,7 +85,7 @@ func (p *place) Options(twins bool) past.Options {
 	o := past.Options{
 		Reader:  permittedReader{p.service, p.user, p.group, g},
 		Workers: g.Workers, MaxMemory: g.Memory, ScratchDir: g.Dir, MaxDisk: g.SortDisk, Pace: g.Pace,
-		Logger: p.service.Logger,
+		Logger: p.service.Logger, Declared: p.service.Declared, OtherTypes: p.service.OtherTypes,
 	}
 	if twins && p.user.MayInGroup(users.ReadHub) {
 		twinMemory := o.MaxMemory / 4

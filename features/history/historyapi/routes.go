@@ -66,6 +66,8 @@ type Options struct {
 	SoFar pastsql.SoFar
 	// Stale returns the warnings about readings that an earlier type has made. It may be nil.
 	Stale func(history.Filter, *history.Snapshot) []warning.Coded
+	// OtherTypes is that of [past.Options]. It may be nil.
+	OtherTypes func(reads func(field string) bool) []string
 	// Holds returns the transactions that keep rows from a source. It may be nil.
 	Holds func(source string) []eventlog.Hold
 	// Closed reports whether the running hub keeps a further topic to itself. It may be nil.
