@@ -9,14 +9,19 @@ import (
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/features/history/statusapi"
 	"github.com/gemello/gemello/persistence/disk"
+	"github.com/gemello/gemello/persistence/history"
 )
 
 // failure describes an error that keeps the history of a source from being written or read.
 func failure(source string, err error) statusapi.Problem {
 	if errors.Is(err, disk.ErrFull) || disk.IsFull(err) {
+		next := "free some space, or lower files.keep_free"
+		if source == history.Devices { // that setting does not limit the files of a result topic without a history
+			next = "free some space, or lower history.max_bytes or files.keep_free"
+		}
 		return statusapi.Problem{
 			Code: statusapi.DiskFull, Source: source, Detail: err.Error(),
-			Message: "the history is waiting for free disk space", Next: "free some space, or lower history.max_bytes or files.keep_free",
+			Message: "the history is waiting for free disk space", Next: next,
 		}
 	}
 	return statusapi.Problem{

@@ -27,7 +27,8 @@ func watchInputs(ctx context.Context, p *hub.Parts) {
 		}
 		looked = time.Now()
 		limited, cancel := context.WithTimeout(ctx, watchTimeout)
-		if err := watcher.Look(limited, sources); err != nil && ctx.Err() == nil {
+		err = errors.Join(watcher.LookAtTables(limited, p.Actors.Catalog.TopicsOfWindows()), watcher.Look(limited, sources))
+		if err != nil && ctx.Err() == nil {
 			p.Logger.Debug("cannot check the sources of the pipelines", "err", err) // the log has its own health component
 		}
 		err = p.Actors.TwinKeeper().KeepFor(limited, shared, twinsFor)

@@ -173,6 +173,7 @@ type pipelineStatus struct {
 	Name, State string
 	SoFar       bool
 	Remarks     []string
+	Problems    []struct{ Code, Message string }
 	Doubts      []doubtfulWindows
 }
 

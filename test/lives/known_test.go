@@ -14,14 +14,7 @@ type knownFault struct {
 
 // knownFaults lists special cases before general ones, because a finding counts for the first entry that
 // excuses it.
-func knownFaults() []knownFault {
-	return []knownFault{
-		// Warnings that nobody can act on.
-		{"silence-is-a-remark", counterRemark("because of a gap")},
-		{"waiting-edit-is-a-remark", waitingEditIsARemark},
-		{"table-warns-of-its-beginning", tableWarnsOfItsBeginning},
-	}
-}
+func knownFaults() []knownFault { return nil }
 
 func (l *life) knownFaultOf(f *finding) string {
 	for _, k := range knownFaults() {

@@ -43,6 +43,9 @@ func (l *life) checkQuiet() {
 		if p.State != "running" {
 			complain(p.Name, "pipeline list", p.Name+" is "+p.State)
 		}
+		for _, problem := range p.Problems {
+			complain(p.Name, "pipeline list", problem.Code+": "+problem.Message)
+		}
 		for _, remark := range p.Remarks {
 			isTrue := strings.Contains(remark, "await a repair") && l.hasRowsOfOldWindows(p.Name)
 			if !strings.HasPrefix(remark, "note:") && !isTrue {

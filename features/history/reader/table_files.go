@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/internal/warning"
+	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/windows/rowid/newest"
 )
@@ -114,8 +115,40 @@ func (q *query) hasLabels(parts []history.Part) bool {
 func (q *query) tableWarnings(begin manifest.Begin) []warning.Coded {
 	later := query{source: q.source, filter: q.filter, pin: q.pin, manifest: q.manifest, vanished: q.vanished, resumed: q.resumed}
 	later.filter.To = math.MaxInt64
+	return later.warnings(q.unlessNothingOlder(begin))
+}
+
+// unlessNothingOlder returns a begin if records before it can be missing, and otherwise noBegin.
+func (q *query) unlessNothingOlder(begin manifest.Begin) manifest.Begin {
 	if begin.Cause == manifest.NothingOlder && !q.vanished {
-		begin = noBegin
+		return noBegin
 	}
-	return later.warnings(begin)
+	return begin
+}
+
+// sinceExpiry moves the begin of a small result topic back to the time up to which its rows have expired. The log
+// tells only its oldest remaining row, before which the pipeline may have had nothing to write for months.
+func (q *query) sinceExpiry(ctx context.Context, begin manifest.Begin) manifest.Begin {
+	const smallTopic = 10_000 // offsets; a larger topic may have lost newer rows to a limit on the log's size
+
+	isOfLog := q.manifest == nil && q.view != nil && begin.Cause == manifest.LogRetention
+	if !isOfLog || q.filter.From >= begin.Time || q.o.Facts == nil {
+		return begin
+	}
+
+	var offsets int64
+	for _, r := range q.view.Ranges {
+		offsets += r.High - r.Start
+	}
+
+	// After an error, the query warns as if rows could be missing.
+	all, _ := q.o.Log.DescribeConfigs(ctx, q.view.Topic.Name)
+	retention, _ := all[q.view.Topic.Name].Number(eventlog.ConfigRetention)
+	limit, _ := all[q.view.Topic.Name].Number(eventlog.ConfigRetentionBytes)
+	facts, err := q.o.Facts(ctx, q.source)
+	isWatched := err == nil && facts.Kept.For != 0
+	if isWatched && retention > 0 && limit <= 0 && offsets < smallTopic {
+		begin.Time = min(begin.Time, facts.ExpiredBefore(retention, q.view.Now))
+	}
+	return begin
 }

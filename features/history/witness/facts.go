@@ -33,6 +33,8 @@ type Facts struct {
 	// whose repairs may not have been started.
 	Rewritten   history.Period `json:"rewritten,omitzero"`
 	Unannounced history.Period `json:"unannounced,omitzero"`
+	// Kept is only in the facts of a result topic.
+	Kept Kept `json:"kept,omitzero"`
 }
 
 // Rest says that all records of a partition before the offset End had arrived by the time Since.

@@ -23,7 +23,8 @@ type Watcher struct {
 	Log   *eventlog.Log
 	Hub   string
 
-	seen map[string]sighting // by source
+	seen   map[string]sighting // by source
+	tables []string            // see LookAtTables
 }
 
 // sighting has the end of each partition of a topic, and when this process first saw that end.
@@ -38,7 +39,7 @@ func (w *Watcher) Look(ctx context.Context, sources []string) error {
 		w.seen = map[string]sighting{}
 	}
 	maps.DeleteFunc(w.seen, func(source string, _ sighting) bool { return !slices.Contains(sources, source) })
-	failed := w.Store.keepOnly(ctx, sources)
+	failed := w.Store.keepOnly(ctx, slices.Concat(sources, w.tables))
 	for _, source := range sources {
 		if err := w.lookAt(ctx, source); !errors.Is(err, eventlog.ErrNoTopic) {
 			failed = errors.Join(failed, err)

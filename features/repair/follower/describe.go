@@ -4,12 +4,12 @@ import (
 	"context"
 	"slices"
 
-	"github.com/gemello/gemello/features/repair/graph"
-	"github.com/gemello/gemello/windows/remark"
-	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/api/pipelineapi"
+	"github.com/gemello/gemello/features/repair/graph"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/doubts"
+	"github.com/gemello/gemello/windows/remark"
 )
 
 // Describe adds their doubtful windows to pipelines, and a remark for each table of which a query would warn.

@@ -9,12 +9,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/repair/schedule"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
 )

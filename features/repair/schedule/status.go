@@ -3,18 +3,18 @@ package schedule
 import (
 	"time"
 
-	"github.com/gemello/gemello/windows/remark"
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/remark"
 )
 
 // Status describes the ledger. Later changes of the ledger do not affect the result.
 func (l *Ledger) Status(pipeline string, closed windows.Tick, problem string, now time.Time) *pipelineapi.RepairStatus {
 	s := &pipelineapi.RepairStatus{
-		Problem:      problem,
-		Repairs:      l.Repairs,
-		Newest:       l.Newest,
-		Devices:      l.namedSenders(now),
+		Problem: problem,
+		Repairs: l.Repairs,
+		Newest:  l.Newest,
+		Devices: l.namedSenders(now),
 	}
 
 	s.Due = len(l.Round)

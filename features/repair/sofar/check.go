@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/gemello/gemello/windows/remark"
-	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/repair/graph"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/windows/remark"
 )
 
 // Check refuses definitions with which the open windows of some pipeline could not be computed.
