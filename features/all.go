@@ -1,6 +1,9 @@
 package features
 
 import (
+	"context"
+
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/alarms"
 	"github.com/gemello/gemello/features/alarms/engine"
 	"github.com/gemello/gemello/features/backups"
@@ -12,6 +15,7 @@ import (
 	"github.com/gemello/gemello/features/gateways/edgeadmin"
 	"github.com/gemello/gemello/features/gateways/forwarded"
 	"github.com/gemello/gemello/features/history"
+	"github.com/gemello/gemello/features/history/editapi"
 	"github.com/gemello/gemello/features/history/recorder"
 	"github.com/gemello/gemello/features/postgres"
 	"github.com/gemello/gemello/features/provisioning"
@@ -20,6 +24,7 @@ import (
 	"github.com/gemello/gemello/features/repair/leader"
 	"github.com/gemello/gemello/features/schemaregistry"
 	"github.com/gemello/gemello/features/sensors"
+	"github.com/gemello/gemello/features/sheets"
 	"github.com/gemello/gemello/features/sso"
 	"github.com/gemello/gemello/features/updates"
 	"github.com/gemello/gemello/hub"
@@ -71,14 +76,28 @@ func All(o Options) []hub.Feature {
 		pubsub.Feature(&broker, o.MQTT), // before delivery, whose MQTT sinks need the broker
 		schemaregistry.Feature(),
 		delivery.Feature(&outputs, delivery.Needs{MQTT: broker.Publisher, Announcer: rules.Announcer, Fields: types.Fields, Units: types.Units, Tables: past.Reader, Commits: commits}, o.Sink),
-		history.Feature(&past, history.Needs{Types: types.Stored, Fields: types.Fields, Doubts: repairs.Doubts, SoFar: repairs.SoFar, Commits: commits}, o.History),
+		history.Feature(&past, history.Needs{
+			Types: types.Stored, TypeOf: importType(&types), Fields: types.Fields, Doubts: repairs.Doubts, SoFar: repairs.SoFar, Commits: commits,
+		}, o.History),
 		dashboards.Feature(),
 		sso.Feature(),
+		sheets.Feature(),
 		sensors.Feature(sensors.Needs{MQTT: broker.Publisher, LoginGeneration: broker.LoginGeneration}),
 		devicetypes.Feature(&types), // this and the following features need Parts.Past, which history sets
 		alarms.Feature(&rules, alarms.Needs{SinkProblems: outputs.SinkProblems, RuleWarnings: types.RuleWarnings, Units: types.Units}, o.Alarms),
 		postgres.Feature(),
 		repair.Feature(&repairs, repair.Needs{Types: types.Stored}, o.Repairs),
 		backups.Feature(backups.Needs{Commits: commits, History: &past, Pace: o.Backup}),
+	}
+}
+
+// importType returns [history.Needs.TypeOf].
+func importType(types *devicetypes.Exports) func(context.Context, string, *device.Twin) (editapi.SenderType, error) {
+	return func(ctx context.Context, deviceID string, twin *device.Twin) (editapi.SenderType, error) {
+		found, err := types.ForImport(ctx, deviceID, twin)
+		if found == nil {
+			return nil, err
+		}
+		return found, nil
 	}
 }

@@ -42,7 +42,7 @@ func CheckRepartition(key string) error {
 		// So are the offsets at which the partitions of a source have rested.
 	case "alarm-rule":
 		// Every restore removes the rule's offsets, see Restored.
-	case "default-history", "topic-history":
+	case "default-history", "topic-history", "history-keep":
 		// The positions of a history are in its manifest, and are bound to the IDs of topics as well.
 	case "topic-mirror":
 		// The files of a result topic are written again after every restore.

@@ -1,12 +1,14 @@
 package devicetypes
 
 import (
+	"context"
 	"strings"
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/features/devicetypes/advice"
 	"github.com/gemello/gemello/features/devicetypes/catalog"
+	"github.com/gemello/gemello/features/devicetypes/importing"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/persistence/history"
 )
@@ -43,6 +45,22 @@ func (e *Exports) Units(deviceID string, twin *device.Twin) map[string]string {
 		return nil
 	}
 	return units(e.types.Current().Of(deviceID, twin))
+}
+
+// ForImport returns the type of a device or module, or nil if it has none.
+func (e *Exports) ForImport(ctx context.Context, deviceID string, twin *device.Twin) (*importing.Type, error) {
+	if e.types == nil {
+		return nil, nil
+	}
+
+	types, err := e.types.Load(ctx) // another node may have just stored the type
+	if err != nil {
+		return nil, err
+	}
+	if entry := types.Of(deviceID, twin); entry != nil {
+		return &importing.Type{Type: entry.Type}, nil
+	}
+	return nil, nil
 }
 
 func ruleWarnings(types *catalog.Set, rule *alarm.Rule) (warnings []string) {

@@ -51,6 +51,7 @@ type editor struct {
 	reader      history.Reader // hides deleted rows
 	corrections *corrections.Store
 	types       func() pastsql.Types
+	typeOf      func(context.Context, string, *device.Twin) (editapi.SenderType, error)
 }
 
 // Delete works without a history too, because queries then read the log.
@@ -161,7 +162,28 @@ func (e editor) Imports(ctx context.Context) (_ history.Imports, keep time.Durat
 	if m == nil {
 		return nil, 0, err
 	}
-	return m.KeptImports(), time.Duration(e.p.Config.History.Keep), nil
+	return m.KeptImports(), devicesKeep(e.p), nil
+}
+
+// Sender implements [editapi.Editor].
+func (e editor) Sender(ctx context.Context, ref device.Ref) (s editapi.Sender, _ error) {
+	doc, err := e.p.Actors.Registry.Twin(ctx, device.Ref{Device: ref.Device})
+	if err != nil {
+		return s, err
+	}
+	s.Created = doc.Identity.Created()
+
+	if ref.Module != "" {
+		doc, err = e.p.Actors.Registry.Twin(ctx, ref)
+	}
+	if errors.Is(err, device.ErrModuleNotFound) {
+		return s, device.ErrNotFound
+	} else if err != nil {
+		return s, err
+	}
+
+	s.Type, err = e.typeOf(ctx, ref.Device, &doc.Twin)
+	return s, err
 }
 
 // created implements [recorder.Origin.Created].

@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/actors/lead"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/history/corrections"
 	"github.com/gemello/gemello/features/history/deletions"
 	"github.com/gemello/gemello/features/history/editapi"
@@ -42,6 +43,8 @@ const bucketTimeout = 2 * time.Second
 type Needs struct {
 	// Types returns the service that applies device types to stored messages, or nil.
 	Types func() pastsql.Types
+	// TypeOf returns the type of a device or module, or nil.
+	TypeOf func(ctx context.Context, deviceID string, twin *device.Twin) (editapi.SenderType, error)
 	// Fields returns the fields of all device types.
 	Fields func() []history.Field
 	// Doubts returns the doubtful windows of a topic.
@@ -76,7 +79,7 @@ func open(p *hub.Parts, exports *Exports, needs Needs, adapt func(*recorder.Opti
 		Setback: func() windows.Span { return setback.Lost(p.Actors.SharedSettings()) }, Overlay: rewriting.correct,
 		Corrections: rewriting.corrections.Known,
 	}
-	edit := editor{p: p, deleted: rewriting.deletions, whyOff: reason}
+	edit := editor{p: p, deleted: rewriting.deletions, whyOff: reason, typeOf: needs.TypeOf}
 	location := ""
 	if reason == "" {
 		k, err := openKeeper(p, needs, registry, edit.deleted, rewriting, scratch, adapt)

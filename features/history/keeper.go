@@ -74,7 +74,7 @@ type keeper struct {
 // sources returns the sources that have a history.
 func (k *keeper) sources() []recorder.Source {
 	mine := k.recording()
-	list := []recorder.Source{{Name: history.Devices, Keep: time.Duration(k.p.Config.History.Keep), Mine: mine}}
+	list := []recorder.Source{{Name: history.Devices, Keep: devicesKeep(k.p), Mine: mine}}
 	for _, t := range k.topics.List() {
 		if !t.Purge {
 			list = append(list, recorder.Source{Name: t.Name, Keep: t.Keep, Mine: mine})

@@ -123,7 +123,7 @@ func keeps(ctx context.Context, p *hub.Parts, histories *topics.Registry, source
 	switch {
 	case whyOff(p) != "":
 	case source == history.Devices:
-		kept.History = time.Duration(p.Config.History.Keep)
+		kept.History = devicesKeep(p)
 	default:
 		err = p.Actors.SharedSettings().CatchUpShared(ctx) // another node may have just started the history
 		kept.History = histories.Keep(source)

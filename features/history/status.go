@@ -49,7 +49,7 @@ func (k *keeper) readSources(ctx context.Context) (sources []statusapi.Source, p
 	defer place.Release()
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
-	sources = []statusapi.Source{{Source: history.Devices, Keep: k.p.Config.History.Keep.String(), Gaps: []statusapi.Gap{}}}
+	sources = []statusapi.Source{{Source: history.Devices, Keep: duration.Format(devicesKeep(k.p)), Gaps: []statusapi.Gap{}}}
 	purging := map[string]bool{}
 	for _, t := range k.topics.List() {
 		if purging[t.Name] = t.Purge; t.Keep > 0 {

@@ -25,7 +25,7 @@ func lowestLevel(method, path string) int {
 		return apitest.Administrator
 	case path == "twins/{device}/periods" && method == "GET":
 		return apitest.Viewer
-	case in(path, "devices/{device}/history/corrections history/corrections history/corrections/{id} twins/{device}/periods"):
+	case in(path, "devices/{device}/history/corrections history/corrections history/corrections/{id} twins/{device}/periods device-sheet"):
 		return apitest.Operator
 	case in(path, "backups device-ca device-certificates schema-registries sensors") && method == "GET":
 		return apitest.Viewer

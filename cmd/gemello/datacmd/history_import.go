@@ -1,15 +1,14 @@
 package datacmd
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -18,19 +17,22 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/group"
+	"github.com/gemello/gemello/features/devicetypes/importing"
+	"github.com/gemello/gemello/features/devicetypes/typeapi"
 	"github.com/gemello/gemello/features/history/editapi"
 	"github.com/gemello/gemello/features/history/importfile"
-	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/internal/printable"
-	"github.com/gemello/gemello/windows/timezone"
 )
 
 const (
 	// maxImportFile limits a file, which is in memory together with its readings.
 	maxImportFile = 512 << 20
+	// maxImportMemory limits the encoded readings of one file.
+	maxImportMemory = 2 << 30
 	// importAttempts is how often a request is sent while the hub is unavailable, as during a failover.
 	importAttempts = 5
 )
@@ -61,7 +63,7 @@ func newHistoryImportCmd(a *cli.App) *cobra.Command {
 	fs.BoolVar(&o.Raw, "raw", false, "send each row through the drivers of the device's type, like a message of the device")
 	dryRun := fs.Bool("dry-run", false, "read the file and print its first readings, but import nothing")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if err := checkImportOptions(&o, *zone); err != nil {
+		if err := o.Check(*zone); err != nil {
 			return config.Usagef("%s: %v", cli.CommandName(cmd), err)
 		}
 		name, data, err := readImportFile(a, args[0])
@@ -74,48 +76,28 @@ func newHistoryImportCmd(a *cli.App) *cobra.Command {
 					return fmt.Errorf("cannot check that the node supports --raw: %w", err)
 				}
 			}
-			b := newImportBatch(ctx, c, a.Progress, o.Raw)
-			notes, err := importfile.Read(data, o, b.add)
+			batch, result, err := editapi.ReadBatch(data, editapi.BatchOptions{
+				Options: o, LookUp: senderLookUp(ctx, c), Now: time.Now(), MaxBytes: maxImportMemory,
+				OnReading: func() { a.Progress.Add(1, "readings") },
+			})
 			if err != nil {
 				return fmt.Errorf("cannot import %s: %w", name, err)
 			}
-			result := b.result(notes)
-			if *dryRun && !o.Raw {
-				result.Examples = b.first
-				return printImport(f, &result, true)
+
+			post := func(body []byte, done float64) (editapi.Imported, error) {
+				a.Progress.Bar(done)
+				return postReadings(ctx, c, body)
 			}
-			request := editapi.Import{ID: manifest.RandomID(), Name: filepath.Base(name), Raw: o.Raw, DryRun: *dryRun}
-			if err := sendReadings(ctx, c, request, b.readings, &result.Imported, a.Progress); err != nil {
+			if err := batch.Send(filepath.Base(name), *dryRun, result, post); err != nil {
 				if done := result.Added + result.Skipped; done > 0 {
 					return fmt.Errorf("the import of %s stopped after %d of %d readings, and continues if you repeat the command: %w", name, done, result.Readings, err)
 				}
 				return fmt.Errorf("cannot import %s: %w", name, err)
 			}
-			result.addNodeWarnings(o.Raw)
-			return printImport(f, &result, *dryRun)
+			return printImport(f, result, *dryRun)
 		})
 	}
 	return cmd
-}
-
-// checkImportOptions also sets the zone.
-func checkImportOptions(o *importfile.Options, zone string) error {
-	if zone != "" {
-		found, ok := timezone.Find(zone)
-		if !ok {
-			return fmt.Errorf("--zone %s is not a time zone; use a name such as UTC or Europe/Rome", config.QuoteValue(zone))
-		}
-		o.Zone = &found
-	}
-	switch {
-	case o.Dates != "" && o.Dates != importfile.DayFirst && o.Dates != importfile.MonthFirst:
-		return fmt.Errorf("invalid value %s for --dates; use %s or %s", config.QuoteValue(o.Dates), importfile.DayFirst, importfile.MonthFirst)
-	case o.Decimal != "" && o.Decimal != importfile.Point && o.Decimal != importfile.Comma:
-		return fmt.Errorf("invalid value %s for --decimal; use %s or %s", config.QuoteValue(o.Decimal), importfile.Point, importfile.Comma)
-	case o.Device != "":
-		return device.ValidID(o.Device)
-	}
-	return nil
 }
 
 func readImportFile(a *cli.App, file string) (name string, data []byte, err error) {
@@ -137,30 +119,40 @@ func readImportFile(a *cli.App, file string) (name string, data []byte, err erro
 	return name, data, nil
 }
 
-// sendReadings sends the readings day by day, so that the hub writes each day's file once. The newest go
-// first, because only the hub knows whether they are in its future.
-func sendReadings(ctx context.Context, c *cli.AdminClient, im editapi.Import, all []encodedReading, total *editapi.Imported, bar *cli.Progress) error {
-	slices.SortStableFunc(all, func(a, b encodedReading) int { return cmp.Compare(b.time, a.time) })
-	day := func(i int) int64 { return all[i].time / (24 * time.Hour).Milliseconds() }
-	for next := 0; next < len(all); {
-		bar.Bar(float64(next) / float64(len(all)))
-		body := fmt.Appendf(nil, `{"id":%q,"name":%s,"raw":%t,"dryRun":%t,"readings":[%s`, im.ID, rest.Marshal(im.Name), im.Raw, im.DryRun, all[next].json)
-		next++
-		for days := 1; next < len(all) && len(body)+len(all[next].json)+len(",]}") <= editapi.MaxImportBytes; next++ {
-			if day(next) != day(next-1) {
-				if days++; days > editapi.MaxImportDays {
-					break
-				}
-			}
-			body = append(append(body, ','), all[next].json...)
+// senderLookUp returns [editapi.BatchOptions.LookUp].
+func senderLookUp(ctx context.Context, c *cli.AdminClient) func(device.Ref) (editapi.Sender, error) {
+	get := func(path string, query url.Values, out any) error {
+		err := c.Call(ctx, http.MethodGet, path, query, nil, nil, out)
+		if client.StatusOf(err) == http.StatusNotFound {
+			return device.ErrNotFound
 		}
-		out, err := postReadings(ctx, c, append(body, "]}"...))
-		if err != nil {
-			return err
-		}
-		total.Add(&out)
+		return err
 	}
-	return nil
+	types := map[string]*importing.Type{}
+
+	return func(ref device.Ref) (s editapi.Sender, _ error) {
+		var identity struct{ GenerationID string }
+		if err := get(cli.DevicePath(ref.Device), nil, &identity); err != nil {
+			return s, err
+		}
+		s.Created = group.CreationOf(identity.GenerationID)
+
+		var out typeapi.DeviceType
+		if err := get(cli.DevicePath(ref.Device)+"/type", cli.ModuleParameter(ref.Module), &out); err != nil || out.Type == nil {
+			return s, err
+		}
+
+		name := out.Type.Name
+		if types[name] == nil {
+			found := &importing.Type{}
+			if err := get("/types/"+url.PathEscape(name), nil, &typeapi.Details{Definition: &found.Type}); err != nil {
+				return s, err
+			}
+			types[name] = found
+		}
+		s.Type = types[name]
+		return s, nil
+	}
 }
 
 func postReadings(ctx context.Context, c *cli.AdminClient, body []byte) (out editapi.Imported, err error) {
@@ -178,7 +170,7 @@ func postReadings(ctx context.Context, c *cli.AdminClient, body []byte) (out edi
 	}
 }
 
-func printImport(f *cli.AdminFlags, r *historyImport, dryRun bool) error {
+func printImport(f *cli.AdminFlags, r *editapi.FileImported, dryRun bool) error {
 	if f.JSON {
 		return f.PrintJSON(r)
 	}
@@ -197,7 +189,7 @@ func printImport(f *cli.AdminFlags, r *historyImport, dryRun bool) error {
 	default:
 		fmt.Fprintf(f.App.Stdout, "imported %s\n", what)
 	}
-	if r.inPairs {
+	if r.InPairs {
 		fmt.Fprintln(f.App.Stdout, "rows with the same time stay separate readings, so an expression of two rows' values is NULL; in a query, group by deviceId and $time")
 	}
 	if im := r.Import; im != nil {

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"net/url"
-	"regexp"
 	"strconv"
 
 	"github.com/spf13/cobra"
@@ -17,6 +16,7 @@ import (
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/cmd/gemello/cli"
+	"github.com/gemello/gemello/features/sheets/sheet"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
 )
@@ -43,11 +43,11 @@ func newDeviceImportCmd(a *cli.App) *cobra.Command {
 	keys := cmd.Flags().String("keys", "", "write the IDs and primary keys of a CSV file's devices to this new CSV file")
 	cmd.RunE = func(_ *cobra.Command, args []string) error {
 		return im.Run(args, func(ctx context.Context, c *cli.AdminClient, input io.Reader) error {
-			in := bufio.NewReader(input)
-			head, _ := in.Peek(in.Size()) // the next read repeats an error
-			switch export := likeExport.Match(head); {
-			case bytes.HasPrefix(head, []byte("PK\x03\x04")), bytes.HasPrefix(head, []byte("\xd0\xcf\x11\xe0")):
-				return errors.New("the file is a workbook or an archive; save the table as CSV")
+			in := bufio.NewReaderSize(input, sheet.HeadBytes)
+			head, _ := in.Peek(sheet.HeadBytes) // the next read repeats an error
+			switch export, err := sheet.IsExport(head); {
+			case err != nil:
+				return err
 			case export && *keys != "":
 				return config.Usagef("device import: --keys needs a CSV file as input; to get all keys, use gemello device export")
 			case export:
@@ -60,10 +60,6 @@ func newDeviceImportCmd(a *cli.App) *cobra.Command {
 	}
 	return cmd
 }
-
-// likeExport matches input that is empty, is a JSON array, or has a line that begins a JSON object. It skips
-// byte order marks and the zero bytes of UTF-16.
-var likeExport = regexp.MustCompile(`\A\W*(\z|\[\W*\{)|(?m:^)[^\w",;]*\{`)
 
 // sendDevices sends lines to the node, chunk by chunk: a later chunk may hold the same device again.
 func sendDevices(ctx context.Context, im *cli.FileImport, c *cli.AdminClient, in io.Reader) error {

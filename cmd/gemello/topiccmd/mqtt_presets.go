@@ -17,38 +17,6 @@ import (
 
 const viaUsage = "device ID of the gateway, login/NAME for a shared login, or login/* for all shared logins"
 
-// presetRules returns the rules for the default topics of a firmware, or nil. They leave out the topics
-// of commands and of the firmware as a whole, which would become readings or devices.
-func presetRules(firmware string) []store.Rule {
-	switch firmware {
-	case "tasmota":
-		return []store.Rule{
-			{Name: "tasmota", Template: "tele/{deviceId}/+"},
-			{Name: "tasmota-stat", Template: "stat/{deviceId}/+"},
-		}
-
-	case "shelly":
-		// From the second generation on, a topic begins with the device's name, so it could be anybody's.
-		others := []string{"shellies/#", "stat/#", "tele/#", "cmnd/#", "zigbee2mqtt/#", "homeassistant/#"}
-		return []store.Rule{
-			{Name: "shelly", Template: "shellies/{deviceId}/#", Ignore: []string{
-				"shellies/+", "shellies/+/rpc", "shellies/+/command", "shellies/+/command/#", "shellies/+/+/+/command/#", "shellies/+/+/+/set",
-			}},
-			{Name: "shelly-events", Template: "{deviceId}/events/rpc", Ignore: others},
-			{Name: "shelly-online", Template: "{deviceId}/online", Ignore: others},
-			{Name: "shelly-status", Template: "{deviceId}/status/+", Ignore: others},
-		}
-
-	case "zigbee2mqtt":
-		const sensor = "zigbee2mqtt/{deviceId...}"
-		return []store.Rule{{Name: "zigbee2mqtt", Template: sensor, Prefix: "zigbee-", Ignore: []string{
-			"zigbee2mqtt/bridge/#", sensor + "/availability", sensor + "/action", sensor + "/click",
-			sensor + "/get", sensor + "/get/+", sensor + "/set", sensor + "/set/+", sensor + "/set/+/+",
-		}}}
-	}
-	return nil
-}
-
 func newSensorsPresetCmd(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "preset FIRMWARE...", Short: "Create the sensor rules for Tasmota, Shelly or Zigbee2MQTT", Args: cobra.MinimumNArgs(1),
@@ -60,7 +28,7 @@ func newSensorsPresetCmd(a *cli.App) *cobra.Command {
 	f := cli.AddAdminFlags(a, cmd)
 	f.AddDryRun()
 	via := cmd.Flags().String("via", "", viaUsage)
-	create := cmd.Flags().Int("create", 500, "maximum number of devices that each rule may create")
+	create := cmd.Flags().Int("create", sensorapi.PresetCreate, "maximum number of devices that each rule may create")
 
 	cmd.RunE = func(cmd *cobra.Command, firmwares []string) error {
 		if *via == "" {
@@ -69,12 +37,12 @@ func newSensorsPresetCmd(a *cli.App) *cobra.Command {
 
 		var all []store.Rule
 		for _, firmware := range slices.Compact(slices.Sorted(slices.Values(firmwares))) {
-			rules := presetRules(firmware)
+			rules := sensorapi.Presets()[firmware]
 			if rules == nil {
 				return config.Usagef("%s: there is no preset %s; use tasmota, shelly or zigbee2mqtt", cli.CommandName(cmd), config.QuoteValue(firmware))
 			}
 			for _, r := range rules {
-				r.Via, r.Create, r.Tags = *via, *create, map[string]any{"firmware": firmware}
+				r.Via, r.Create = *via, *create
 				all = append(all, r)
 			}
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/features/history/rowfile"
 	"github.com/gemello/gemello/hub/pastsql"
+	"github.com/gemello/gemello/internal/duration"
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/history"
@@ -26,6 +27,10 @@ type Editor interface {
 	Imports(ctx context.Context) (_ history.Imports, keep time.Duration, _ error)
 	// Undo removes the rows of one of those imports, and returns their number.
 	Undo(ctx context.Context, id, what string, by device.Audit) (removed int64, err error)
+	// Sender implements [BatchOptions.LookUp].
+	Sender(ctx context.Context, ref device.Ref) (Sender, error)
+	// SetKeep changes how long the history keeps the messages of devices.
+	SetKeep(ctx context.Context, keep time.Duration, by device.Audit) error
 	// Delete hides the past and deletes the latest values of a device.
 	Delete(ctx context.Context, deviceID string, by device.Audit) (Deleted, error)
 }
@@ -75,6 +80,8 @@ func Routes(o Options) []rest.Route {
 	h := &handler{o, share.New(share.Options{What: "imports into the history", Size: 2, Reserved: 1, PerHolder: 1, Waiting: 16})}
 	return []rest.Route{
 		{Method: http.MethodPost, Path: "history/import", Name: "import_history", Right: users.Administer, Handle: h.importReadings},
+		{Method: http.MethodPost, Path: "history/import-file", Name: "import_history_file", Right: users.Administer, Handle: h.importFile},
+		{Method: http.MethodPut, Path: "history/keep", Name: "set_history_keep", Right: users.Administer, Handle: h.setKeep},
 		{Method: http.MethodGet, Path: "history/imports", Name: "list_history_imports", Right: users.Administer, Handle: h.list},
 		{Method: http.MethodDelete, Path: "history/imports/{id}", Name: "undo_history_import", Right: users.Administer, Handle: h.undo},
 		{Method: http.MethodDelete, Path: "devices/{device}/history", Name: "delete_device_history", Right: users.Administer, Handle: h.delete},
@@ -91,33 +98,39 @@ func (h *handler) importReadings(ctx context.Context, c *rest.Call) error {
 	if err := c.Decode(MaxImportBytes, &request); err != nil {
 		return err
 	}
-	rows, what, err := request.rows(h.Now())
-	if err != nil {
-		return fmt.Errorf("%w: %w", device.ErrArgument, err)
-	}
 	ctx, cancel := h.Endless(c) // the import waits for a merge that is running
 	defer cancel()
-	var out Imported
-	if request.Raw && h.Types != nil {
-		err = h.runDrivers(ctx, &request, rows, &out)
-	}
+	out, err := h.store(ctx, &request, c.Audit)
 	if err != nil {
 		return err
-	} else if request.DryRun {
-		return c.Reply(http.StatusOK, rest.Marshal(out))
+	}
+	return c.Reply(http.StatusOK, rest.Marshal(out))
+}
+
+// store adds the readings of one request to the history.
+func (h *handler) store(ctx context.Context, request *Import, by device.Audit) (out Imported, _ error) {
+	rows, what, err := request.rows(h.Now())
+	if err != nil {
+		return out, fmt.Errorf("%w: %w", device.ErrArgument, err)
+	}
+	if request.Raw && h.Types != nil {
+		err = h.runDrivers(ctx, request, rows, &out)
+	}
+	if err != nil || request.DryRun {
+		return out, err
 	}
 	var buffer rowfile.Buffer
 	for i := range rows {
 		buffer.Add(&rows[i])
 	}
 	im := history.Import{ID: cmp.Or(request.ID, manifest.RandomID()), Name: fmt.Sprintf("%.100s", request.Name), Raw: request.Raw}
-	out.Added, err = h.Editor.Import(ctx, &buffer, im, what, c.Audit)
+	out.Added, err = h.Editor.Import(ctx, &buffer, im, what, by)
 	if err != nil {
-		return err
+		return out, err
 	}
 	all, keep, err := h.Editor.Imports(ctx)
 	if err != nil {
-		return err
+		return out, err
 	}
 	if stored := all.Find(im.ID); stored != nil {
 		out.Import = listed(stored, keep)
@@ -127,7 +140,23 @@ func (h *handler) importReadings(ctx context.Context, c *rest.Call) error {
 		out.Warnings = append(out.Warnings, "this import is not listed, because the list of imports is full or a node has yet to be upgraded; "+
 			"it cannot be undone, and limited users see none of its readings that are older than their device")
 	}
-	return c.Reply(http.StatusOK, rest.Marshal(out))
+	return out, nil
+}
+
+func (h *handler) setKeep(ctx context.Context, c *rest.Call) error {
+	var request struct{ Keep string }
+	if err := c.Decode(1<<10, &request); err != nil {
+		return err
+	}
+	keep, err := duration.Parse(request.Keep)
+	if err != nil {
+		return fmt.Errorf("%w: invalid value %.40q for keep; use a duration such as 730d", device.ErrArgument, request.Keep)
+	}
+
+	if err := h.Editor.SetKeep(ctx, keep, c.Audit); err != nil {
+		return err
+	}
+	return c.Empty(http.StatusNoContent)
 }
 
 func (h *handler) delete(ctx context.Context, c *rest.Call) error {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/windows/timezone"
 )
@@ -32,6 +33,27 @@ type Options struct {
 	Decimal string
 	// Raw says that a driver will read the rows, so they are messages and not finished readings.
 	Raw bool
+}
+
+// Check returns an error if an option has an invalid value. It also sets the zone, unless that name is empty.
+func (o *Options) Check(zone string) error {
+	if zone != "" {
+		found, ok := timezone.Find(zone)
+		if !ok {
+			return fmt.Errorf("--zone %.60q is not a time zone; use a name such as UTC or Europe/Rome", zone)
+		}
+		o.Zone = &found
+	}
+
+	switch {
+	case o.Dates != "" && o.Dates != DayFirst && o.Dates != MonthFirst:
+		return fmt.Errorf("invalid value %.60q for --dates; use %s or %s", o.Dates, DayFirst, MonthFirst)
+	case o.Decimal != "" && o.Decimal != Point && o.Decimal != Comma:
+		return fmt.Errorf("invalid value %.60q for --decimal; use %s or %s", o.Decimal, Point, Comma)
+	case o.Device != "":
+		return device.ValidID(o.Device)
+	}
+	return nil
 }
 
 // Reading is one row of a file.

@@ -36,6 +36,7 @@ func Routes(o Options) []rest.Route {
 		{Method: "DELETE", Path: "mqtt/sensors/{rule}", Name: "delete_sensor_rule", Right: users.Administer, Edits: true, Handle: o.delete},
 		{Method: "POST", Path: "mqtt/sensors/{rule}/assignments", Name: "assign_sensor", Right: users.Administer, Handle: o.assign},
 		{Method: "DELETE", Path: "mqtt/sensors/{rule}/assignments", Name: "unassign_sensor", Right: users.Administer, Handle: o.unassign},
+		{Method: "GET", Path: "mqtt/sensor-presets", Name: "list_sensor_presets", Right: users.Administer, Handle: listPresets},
 		{Method: "GET", Path: "sensors", Name: "list_sensors", Right: users.ReadHub, Group: rest.Filtered, Handle: o.list},
 		{Method: "GET", Path: "devices/{device}/sensors", Name: "get_device_sensors", Right: users.ReadHub, Group: rest.PathDevice, Handle: o.roles},
 	}

@@ -1,20 +1,22 @@
-package devicecmd
+package sheet
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
-	"io"
 	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
 	"github.com/gemello/gemello/internal/csvrows"
-	"github.com/gemello/gemello/internal/printable"
 	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/sql/recordfile"
 )
+
+// HeadBytes is how much of a file [IsExport] looks at.
+const HeadBytes = 4096
 
 // maxTitleRows is how many rows may come before the header.
 const maxTitleRows = 50
@@ -26,24 +28,34 @@ var (
 		`passw|passphrase|thumbprint|connectionstring|^(tags|parent|parentid|moduleid|pass|(is)?(edge|iotedge|enabled|disabled))$`)
 )
 
-// sheet is a CSV file of devices.
-type sheet struct {
-	recordfile.Records
-	paths map[string]string // the result of columnPath for each column
+// likeExport matches input that is empty, is a JSON array, or has a line that begins a JSON object. It skips
+// byte order marks and the zero bytes of UTF-16.
+var likeExport = regexp.MustCompile(`\A\W*(\z|\[\W*\{)|(?m:^)[^\w",;]*\{`)
+
+// IsExport reports whether a file that begins with head has JSON instead of CSV. It returns an error for a
+// file that is neither.
+func IsExport(head []byte) (bool, error) {
+	if bytes.HasPrefix(head, []byte("PK\x03\x04")) || bytes.HasPrefix(head, []byte("\xd0\xcf\x11\xe0")) {
+		return false, errors.New("the file is a workbook or an archive; save the table as CSV")
+	}
+	return likeExport.Match(head[:min(len(head), HeadBytes)]), nil
 }
 
-// readSheet reads and checks a whole CSV file. It writes the meaning of the columns, and any doubts, to notes.
-func readSheet(in io.Reader, notes io.Writer) (*sheet, error) {
-	data, err := io.ReadAll(io.LimitReader(in, recordfile.MaxReferenceFile+1))
-	if err != nil {
-		return nil, err
-	}
-	if len(data) > recordfile.MaxReferenceFile {
-		return nil, fmt.Errorf("the CSV file exceeds %d MiB; split the file", recordfile.MaxReferenceFile>>20)
-	}
+// Sheet is a CSV file of devices.
+type Sheet struct {
+	HeaderLine int
+	// Columns has the member of the identity or twin that each column sets, such as tags.floor.
+	Columns  []string
+	Rows     []*Row
+	Warnings []string
+}
+
+// Read reads and checks a whole CSV file.
+func Read(data []byte) (*Sheet, error) {
+	s := &Sheet{}
 	text, err := textfile.Decode(data, nil)
 	if bad, ok := errors.AsType[*textfile.EncodingError](err); ok {
-		fmt.Fprintf(notes, "warning: line %d is not UTF-8, so the file is read as Windows-1252; if letters come out wrong, save it as UTF-8 and use --update\n", bad.Line)
+		s.Warnings = append(s.Warnings, fmt.Sprintf("line %d is not UTF-8, so the file is read as Windows-1252; if letters come out wrong, save it as UTF-8 and use --update", bad.Line))
 		text, err = textfile.Decode(data, func(all []byte) [][2]int { return [][2]int{{0, len(all)}} })
 	}
 	if err != nil {
@@ -53,8 +65,8 @@ func readSheet(in io.Reader, notes io.Writer) (*sheet, error) {
 	if table == "" {
 		return nil, errors.New("the input has neither one JSON object per line nor a CSV header with the column deviceId; in a CSV file, give that name to the column of the IDs")
 	}
-	s, types := &sheet{paths: map[string]string{}}, pipeline.ColumnTypes{}
-	var paths []string
+	s.HeaderLine = header.Line
+	paths, types := map[string]string{}, pipeline.ColumnTypes{}
 	for _, cell := range header.Cells {
 		name := strings.TrimSpace(cell.Text)
 		path := columnPath(name)
@@ -66,20 +78,24 @@ func readSheet(in io.Reader, notes io.Writer) (*sheet, error) {
 			continue
 		case path == "":
 			return nil, fmt.Errorf("line %d: the column %.60q cannot be imported; remove it, or name it tags.NAME to make it a tag, which viewers can read", header.Line, name)
-		case slices.ContainsFunc(paths, overlaps):
+		case slices.ContainsFunc(s.Columns, overlaps):
 			return nil, fmt.Errorf("line %d: the column %.60q and an earlier column both set %.60q; rename one of them", header.Line, name, path)
 		case !inTwin(path):
 			types[strings.ToLower(name)] = pipeline.TextColumn
 		}
-		s.paths[name], paths = path, append(paths, path)
+		paths[name] = path
+		s.Columns = append(s.Columns, path)
 	}
-	fmt.Fprintf(notes, "the columns in line %d are read as %s\n", header.Line, printable.Text(strings.Join(paths, ", ")))
-	var warnings []csvrows.Error
-	s.Records, warnings, err = recordfile.SplitTable([]byte(table), delimiter, types)
+
+	records, warnings, err := recordfile.SplitTable([]byte(table), delimiter, types)
+	if err != nil {
+		return nil, err
+	}
 	for _, w := range warnings {
-		fmt.Fprintln(notes, "warning:", w.Error())
+		s.Warnings = append(s.Warnings, w.Error())
 	}
-	return s, err
+	s.Rows = rowsOf(records, paths)
+	return s, nil
 }
 
 // findHeader returns the widest row that names the ID column, its delimiter, and the text with empty lines in
