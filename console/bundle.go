@@ -38,6 +38,7 @@ var onDemand = []string{
 	"screens/resource-edit.js", "screens/resource-links.js", "screens/topics.js",
 	"screens/device-corrections.js", "screens/device-periods.js", "screens/device-download.js", "screens/device-erase.js", "screens/result-code.js",
 	"screens/telemetry.js",
+	"screens/imports.js", "screens/sensors.js", "screens/form-flags.js", "screens/form-tags.js",
 }
 
 // loader returns the exports of a screen, and first fetches the screen if it is loaded on demand. Each

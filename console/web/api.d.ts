@@ -98,6 +98,7 @@ export type HistorySource = components["schemas"]["HistorySource"];
 export type HistoryImport = components["schemas"]["HistoryImport"];
 export type HistoryImportReading = components["schemas"]["HistoryImportReading"];
 export type HistoryImported = components["schemas"]["HistoryImported"];
+export type HistoryFileImported = components["schemas"]["HistoryFileImported"];
 export type HistoryImportListed = components["schemas"]["HistoryImportListed"];
 export type HistoryImportList = components["schemas"]["HistoryImportList"];
 export type HistoryImportUndone = components["schemas"]["HistoryImportUndone"];
@@ -141,6 +142,7 @@ export type HistoryReading = components["schemas"]["HistoryReading"];
 export type SqlRequest = components["schemas"]["SqlRequest"];
 export type SqlResult = components["schemas"]["SqlResult"];
 export type SqlTable = components["schemas"]["SqlTable"];
+export type SqlPeriod = components["schemas"]["SqlPeriod"];
 export type SqlSummary = components["schemas"]["SqlSummary"];
 export type ExportStatus = components["schemas"]["ExportStatus"];
 export type PipelineProblem = components["schemas"]["PipelineProblem"];
@@ -200,6 +202,7 @@ export type SensorRuleStatus = components["schemas"]["SensorRuleStatus"];
 export type SensorOutcome = components["schemas"]["SensorOutcome"];
 export type SensorAssignment = components["schemas"]["SensorAssignment"];
 export type SensorReport = components["schemas"]["SensorReport"];
+export type SensorPresets = components["schemas"]["SensorPresets"];
 export type SensorList = components["schemas"]["SensorList"];
 export type SensorChange = components["schemas"]["SensorChange"];
 export type DeviceSensors = components["schemas"]["DeviceSensors"];
@@ -227,6 +230,8 @@ export type TopicSettings = components["schemas"]["TopicSettings"];
 export type TopicDetail = components["schemas"]["TopicDetail"];
 export type TopicConnection = components["schemas"]["TopicConnection"];
 export type ImportRecord = components["schemas"]["ImportRecord"];
+export type DeviceSheet = components["schemas"]["DeviceSheet"];
+export type DeviceSheetRow = components["schemas"]["DeviceSheetRow"];
 export type ImportReport = components["schemas"]["ImportReport"];
 export type RefusedLine = components["schemas"]["RefusedLine"];
 export type StoppedImport = components["schemas"]["StoppedImport"];
@@ -1975,6 +1980,34 @@ export interface components {
             /** @description Up to five readings that the drivers have made. */
             examples?: components["schemas"]["HistoryImportReading"][];
         };
+        /** @description What a file has, and the members of `HistoryImported` for all of its readings. */
+        HistoryFileImported: {
+            readings: number;
+            devices: number;
+            /** Format: date-time */
+            from: string;
+            /** Format: date-time */
+            to: string;
+            added: number;
+            skipped: number;
+            filled?: number;
+            /** @description Number of values that did not fit their types, and became null. */
+            unfit: number;
+            /** @description Number of readings from before their devices were created. */
+            olderThanDevice: number;
+            /** @description Some raw rows have one value each. */
+            inPairs?: boolean;
+            warnings?: string[];
+            import?: components["schemas"]["HistoryImportListed"];
+            problems?: {
+                kind: string;
+                field?: string;
+                count: number;
+                example: string;
+            }[];
+            /** @description Up to five readings. */
+            examples?: components["schemas"]["HistoryImportReading"][];
+        };
         /** @description All requests of an import. An import has no such description if it has added nothing, or if the cluster had nodes of an earlier release. */
         HistoryImportListed: {
             id: string;
@@ -2669,6 +2702,7 @@ export interface components {
             elapsedMs: number;
             /** @description The range has selected the rows of a topic by the ends of their windows. */
             byWindow?: boolean;
+            period?: components["schemas"]["SqlPeriod"];
             /** @description The query is also valid as the query of a pipeline. */
             canBePipeline: boolean;
             soFar?: components["schemas"]["SoFar"];
@@ -2682,6 +2716,14 @@ export interface components {
                 quoted: string;
                 type: string;
             }[];
+        };
+        /** @description The column whose times stand for tumbling windows or buckets, and their length. */
+        SqlPeriod: {
+            column: string;
+            /** @description The column has the ends of the periods, and not their starts. */
+            isEnd?: boolean;
+            months?: number;
+            millis?: number;
         };
         /** @description The members of `SqlResult` that describe the rows. */
         SqlSummary: {
@@ -2700,6 +2742,7 @@ export interface components {
             soFar?: components["schemas"]["SoFar"];
             /** @description The periods of a result table whose rows may be wrong or missing. */
             doubts?: components["schemas"]["DoubtfulPeriod"][];
+            period?: components["schemas"]["SqlPeriod"];
             truncated: boolean;
             rowsScanned: number;
             elapsedMs: number;
@@ -3835,6 +3878,11 @@ export interface components {
             rules: components["schemas"]["SensorRuleStatus"][];
             assignments?: components["schemas"]["SensorAssignment"][];
         };
+        SensorPresets: {
+            presets: {
+                [key: string]: components["schemas"]["SensorRule"][];
+            };
+        };
         SensorList: {
             deviceIds: string[];
         };
@@ -4437,6 +4485,28 @@ export interface components {
             parentScopes?: string[];
             provisioning?: components["schemas"]["DeviceOrigin"];
             certificate?: components["schemas"]["DeviceCertificate"];
+        };
+        DeviceSheet: {
+            /** @description The file is empty or has JSON, which `POST /api/v1/import` reads. */
+            export?: boolean;
+            /** @description The member that each column sets, such as `tags.floor`. */
+            columns?: string[];
+            rows?: components["schemas"]["DeviceSheetRow"][];
+            warnings?: string[];
+        };
+        DeviceSheetRow: {
+            line: number;
+            deviceId: string;
+            /** @description A patch of the device. */
+            identity: {
+                [key: string]: unknown;
+            };
+            /** @description A patch of the twin. */
+            twin: {
+                [key: string]: unknown;
+            };
+            /** @description Why the row cannot be imported. */
+            error?: string;
         };
         ImportReport: {
             imported: number;

@@ -44,6 +44,8 @@ const views = {
   'delete-device': ['devices/demo-0007', 'Delete'],
   rename: ['devices/press-8', 'Rename'],
   'new-webhook': ['webhooks', /^New webhook/],
+  'new-sensor-rule': ['mqtt/sensors', 'New sensor rule'],
+  'type-form': ['types?do=create', 'Fill in a form'],
   'new-user': ['users', 'New user'],
   acknowledge: ['alarms', 'Acknowledge: overheated for press-8'],
   'alarm-trial': ['alarms/rules?do=edit&rule=damp', 'Try on past data'],

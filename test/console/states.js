@@ -74,7 +74,7 @@ export async function suspended(name) {
 
 /** Every screen with the address that shows it, when the states above and those of `seed` are there. */
 export const screens = {
-  overview: 'overview', devices: 'devices', device: 'devices/demo-0007', lagging: 'devices/press-7', types: 'types', telemetry: 'telemetry',
+  overview: 'overview', devices: 'devices', device: 'devices/demo-0007', lagging: 'devices/press-7', types: 'types', imports: 'imports', 'import-readings': 'imports/readings', telemetry: 'telemetry',
   alarms: 'alarms', alarm: 'alarms?rule=overheated&key=press-8', 'alarm-timeline': 'alarms/timeline', 'alarm-rules': 'alarms/rules', 'new-alarm-rule': 'alarms/rules?do=create',
   pipelines: 'pipelines', pipeline: 'pipelines/temperature', editor: 'pipelines/temperature?do=edit', suspended: 'pipelines/plant',
   groups: 'provisioning', 'new-enrollment': 'provisioning/enrollments?do=create', registrations: 'provisioning/registrations',

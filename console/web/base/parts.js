@@ -19,7 +19,7 @@ export const presence = ({ connectionState, status }) => (status === 'disabled' 
 export const manual = (page, text) => h('a', { href: `docs/${page}`, target: '_blank', rel: 'noopener' }, text);
 
 /** A time whose exact instant shows on hover. @param {import('./format.js').Instant} t @param {{ day?: boolean, digits?: number }} [o] day: with the day, unless it is today */
-export const time = (t, { day = true, digits = 0 } = {}) => h('time', { class: 'm', datetime: iso(t), title: iso(t) }, day ? when(t) : clock(t, digits));
+export const time = (t, { day = true, digits = 0 } = {}) => h('time', { datetime: iso(t), title: iso(t) }, day ? when(t) : clock(t, digits));
 
 /** Copies a text and says so. Works without the secure context that http:// to another host lacks.
  * @param {string} text @param {string} [what] */

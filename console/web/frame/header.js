@@ -35,7 +35,7 @@ export function header(menu, signal) {
         h('span', { class: 'unseen' }, 'Your device group: '),
         user.devices,
       ),
-    h('div', { class: 'clocks m' }, delay, time),
+    h('div', { class: 'clocks' }, delay, time),
     may('status') && commandSwitch(),
     account(),
   );

@@ -218,8 +218,11 @@ export function menu(unused) {
   ];
 }
 
-/** The places that only their address leads to. @type {typeof places} */
-const unlisted = [{ name: 'login', title: 'Confirm a login', key: '', needs: 'confirm_login' }];
+/** The places that only links lead to. @type {typeof places} */
+const unlisted = [
+  { name: 'login', title: 'Confirm a login', key: '', needs: 'confirm_login' },
+  { name: 'imports', title: 'Import', key: '', needs: 'read_device_sheet', tabOf: 'devices' },
+];
 
 /** @param {string} name */
 export const placeNamed = (name) => [...places, ...unlisted].find((p) => p.name === name);

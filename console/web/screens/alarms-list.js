@@ -149,7 +149,7 @@ export function listSection(ctx) {
       ),
       h('td', { class: 'm key' }, keyLink(a)),
       h('td', { class: 'since' }, time(a.since), ' ', h('small', {}, `for ${lasted(a)}`)),
-      h('td', { class: 'm text' }, h('div', { class: 'values' }, firstAndLatest(a))),
+      h('td', { class: 'text' }, h('div', { class: 'values' }, firstAndLatest(a))),
       h('td', { class: 'state' }, stateOf(a)),
       acts && h('td', { class: 'buttons' }, actions.forAlarm(a, ruleNamed(a.rule))),
     );

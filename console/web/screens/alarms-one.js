@@ -69,13 +69,12 @@ const facts = (a) => [
   ),
   fact(
     a.present ? 'First values' : 'Values',
-    Object.keys(a.values).length > 0 &&
-      valueTexts(a.values, 2048).map((text) => h('p', { class: 'm' }, text)),
+    Object.keys(a.values).length > 0 && valueTexts(a.values, 2048).map((text) => h('p', {}, text)),
   ),
   fact(
     'Latest values',
     a.present && [
-      presentTexts(a.present, 2048).map((text) => h('p', { class: 'm' }, text)),
+      presentTexts(a.present, 2048).map((text) => h('p', {}, text)),
       h('small', {}, 'From ', time(a.presentAt)),
     ],
   ),

@@ -190,7 +190,7 @@ export function timeline(redraw, scope) {
           ? e.note && `“${e.note}”`
           : e.reason && e.reason !== 'no-data' // the values say that in words
             ? [reasons[e.reason] ?? e.reason, e.note && ` “${e.note}”`]
-            : h('span', { class: 'm' }, valuesText(e.values)),
+            : h('span', {}, valuesText(e.values)),
       ),
     );
 
@@ -203,7 +203,7 @@ export function timeline(redraw, scope) {
           // A label at an end of the axis would stick out.
           return share < 0.06 || share > 0.94
             ? []
-            : h('span', { class: 'm', style: { left: percent(share) } }, label);
+            : h('span', { style: { left: percent(share) } }, label);
         },
       );
       return [

@@ -53,7 +53,7 @@ export function open(page, place, signal) {
           h('a', { href: href('dead-letters', '', { topic: kind === 'late' ? '' : 'late' }) }, kind === 'late' ? 'Show dead letters' : 'Show late records')),
         error ? problem(error) : null,
         seen ? h('table', { class: 'whole reasons' }, h('tbody', {}, [...reasons].sort((a, b) => b[1].seen - a[1].seen).map(([name, { seen: n, records: found }]) => h('tr', { key: name, class: name === reason ? 'hit' : '' },
-          h('td', { class: 'n m' }, count(n)),
+          h('td', { class: 'n' }, count(n)),
           h('td', {}, h('button', { type: 'button', class: 'link m', 'aria-pressed': name === reason, click: () => { state.reason = name === reason ? '' : name; amend({ reason: state.reason }); show(); } }, name)),
           h('td', { class: 'wide' }, Object.hasOwn(meanings, name) ? meanings[name] : String(of(found[0]).detail ?? '')), h('td', { class: 'n newest' }, time(found[0].timestamp))))))
           : !error && (ready ? h('p', { class: 'empty' }, kind === 'late' ? 'There are no late records. Late records appear here if a pipeline’s action for late records is set to side_output.' : 'There are no dead letters. A record that the hub cannot parse, process or deliver appears here with the reason.') : waiting('Loading records')),

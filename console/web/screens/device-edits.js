@@ -57,3 +57,13 @@ export function patchOf(edits) {
 
 /** The edits whose place has changed since they began. @param {Edits} edits @param {any} twin */
 export const conflicts = (edits, twin) => [...edits.values()].filter((e) => !same(read(twin, e.path), e.base));
+
+/** Returns the tags in a text that has NAME=VALUE on each line. @param {string} text */
+export function tagsOf(text) {
+  const lines = text.split('\n').filter((line) => line.trim());
+  return Object.fromEntries(lines.map((line) => {
+    const [, name, value] = /^\s*([^=]+?)\s*=(.*)$/.exec(line) ?? [];
+    if (!name) throw new Error(`The tag “${line}” has no value. Write each tag as NAME=VALUE.`);
+    return [name, valueOf(value.trim()) ?? ''];
+  }));
+}

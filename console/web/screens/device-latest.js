@@ -10,11 +10,12 @@ import { h } from '../base/nodes.js';
 import { command, manual, operand, problem, waiting } from '../base/parts.js';
 import { may } from '../base/rights.js';
 import { moving, view } from '../base/state.js';
+import { textOf } from './device-edits.js';
 import { label, literal } from './devices-fields.js';
 import { addToDashboard } from './shared-dashboard.js';
 import { ageOf, presentValue } from './shared-present.js';
 import { repeat } from './shared-repeat.js';
-import { describe } from './shared-types.js';
+import { describe, fieldRank } from './shared-types.js';
 import { seconds } from './telemetry-time.js';
 
 /** The time between two reads, in ms: while the device sends, and while it is silent. */
@@ -50,22 +51,24 @@ export function latestSection(ctx) {
     // A conversion between units gives numbers such as 168.88888888888889.
     const long = field.unit && typeof value === 'number' && !Number.isInteger(value);
     const shown = long ? Number(value.toPrecision(8)) : value;
+    const text =
+      typeof shown === 'string' ? textOf(shown).slice(0, 200) : json(shown, { longest: 200 });
     return h(
       'tr',
       { key: JSON.stringify(names) },
-      h(
-        'th',
-        { scope: 'row', class: field.label ? '' : 'm', title: field.label && label(names) },
-        field.label || label(names),
-      ),
+      h('th', { scope: 'row', title: field.label && label(names) }, field.label || label(names)),
       h(
         'td',
-        { class: 'm', title: shown !== value && String(value) },
-        presentValue([json(shown, { longest: 200 }), field.unit && ` ${field.unit}`], present),
+        { class: 'value', title: shown !== value && String(value) },
+        presentValue([text, field.unit && ` ${field.unit}`], present),
       ),
       h('td', { class: 'n' }, time && h('time', { datetime: iso(time), title: iso(time) }, words)),
     );
   }
+
+  /** @param {Latest['fields'][0]} a @param {Latest['fields'][0]} b */
+  const byImportance = (a, b) =>
+    ctx.types.length && fieldRank(ctx.types, a.names) - fieldRank(ctx.types, b.names);
 
   /** @param {Latest} latest */
   function content({ enabled, truncated, fields, tooOld }) {
@@ -99,7 +102,7 @@ export function latestSection(ctx) {
               'table',
               {},
               h('thead', { class: 'unseen' }, h('tr', {}, titles)),
-              h('tbody', {}, fields.map(row)),
+              h('tbody', {}, fields.toSorted(byImportance).map(row)),
             ),
           )
         : !truncated &&

@@ -130,8 +130,8 @@ export function past(ctx, at) {
   const back = () => h('button', { type: 'button', click: () => look('', NaN) }, 'Back to now ', h('kbd', {}, '.'));
   const words = () => {
     const one = steps[chosen];
-    if (one) return [h('span', { class: 'm time' }, when(one.time)), ` ${what(one.kind, one.change, one.since)}`, h('small', {}, ` ${who(one)}, ${duration(now() - ms(one.time))} ago `), back()];
-    if (at) return ['Showing the twin as it was at ', h('span', { class: 'm time' }, when(at)), '. ', back()];
+    if (one) return [h('span', { class: 'time' }, when(one.time)), ` ${what(one.kind, one.change, one.since)}`, h('small', {}, ` ${who(one)}, ${duration(now() - ms(one.time))} ago `), back()];
+    if (at) return ['Showing the twin as it was at ', h('span', { class: 'time' }, when(at)), '. ', back()];
     return steps.length ? `History: ${counted(steps.length + left, 'change')} since ${when(steps[0].time)}${refused.size ? `, and ${counted(refused.size, 'refused request')}` : ''}. Click the timeline to see an earlier version of the twin.` : 'History: the log has no changes of this twin.';
   };
 

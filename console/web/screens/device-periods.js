@@ -6,7 +6,7 @@ import { PAST_TIMES, count, iso, json, pastTime, zoneName } from '../base/format
 import { draw, h, keep } from '../base/nodes.js';
 import { badge, command, operand, problem, said, time } from '../base/parts.js';
 import { may } from '../base/rights.js';
-import { valueOf } from './device-edits.js';
+import { textOf, valueOf } from './device-edits.js';
 import { parse } from './devices-fields.js';
 import { repeat } from './shared-repeat.js';
 
@@ -114,7 +114,7 @@ function row({ value, since, until, backdated }) {
   const missing = value === undefined ? 'unknown' : value === null && 'not set';
   const shown = missing
     ? h('small', {}, missing)
-    : h('span', { class: 'm' }, json(value, { longest: 300 }));
+    : h('span', {}, typeof value === 'string' ? textOf(value) : json(value, { longest: 300 }));
   const cells = [
     [shown, backdated && [' ', badge('off', 'Backdated')]],
     since ? time(since) : h('small', {}, 'the beginning'),
@@ -196,7 +196,6 @@ export function periodsPanel(ctx) {
         {
           key: name,
           type: 'button',
-          class: 'm',
           'aria-pressed': name === tag,
           click: () => choose(name),
         },

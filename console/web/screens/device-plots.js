@@ -76,7 +76,7 @@ export function fieldPlots(ctx, { zoom, select, below }) {
       { key: name },
       h(
         'p',
-        { class: 'm' },
+        {},
         h('span', { title: name }, caption({ unit }, label)),
         h('small', {}, extreme('Min', low, zooms), ' ', extreme('Max', high, zooms)),
       ),
@@ -91,7 +91,7 @@ export function fieldPlots(ctx, { zoom, select, below }) {
       chosen = on.includes(name) ? on.filter((n) => n !== name) : [...on, name].slice(-MAX_CHARTS);
       ctx.redraw();
     };
-    const attributes = { key: name, class: 'm', type: 'button', click };
+    const attributes = { key: name, type: 'button', click };
     return h(
       'button',
       { ...attributes, 'aria-pressed': on.includes(name) },

@@ -8,6 +8,8 @@ import { h } from '../base/nodes.js';
 /** @typedef {{ name: string, from: number, to: number }} Range from and to are set only if name is FIXED */
 
 export const FIXED = 'fixed';
+/** Choosing this finds the device's first and last reading, and leads to a fixed range. */
+export const ALL = 'all';
 
 /** @type {Record<string, string>} */
 const titles = {
@@ -18,6 +20,8 @@ const titles = {
   '24h': 'Last 24 hours',
   '7d': 'Last 7 days',
   '30d': 'Last 30 days',
+  '365d': 'Last 365 days',
+  [ALL]: 'All readings',
   [FIXED]: 'Custom range',
 };
 

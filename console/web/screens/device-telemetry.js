@@ -2,7 +2,7 @@
 // The corrections of the device's readings follow it.
 
 import { amend, current, go, href } from '../base/address.js';
-import { now } from '../base/api.js';
+import { get, now, path } from '../base/api.js';
 import { sentence } from '../base/editor.js';
 import { count, counted, iso, ms, when } from '../base/format.js';
 import { keys } from '../base/keys.js';
@@ -12,7 +12,7 @@ import { may } from '../base/rights.js';
 import { moving } from '../base/state.js';
 import { withoutPaths } from '../frame/hub.js';
 import { fieldPlots } from './device-plots.js';
-import { FIXED, rangeOf, rangeSelect, spanOf } from './device-range.js';
+import { ALL, FIXED, rangeOf, rangeSelect, spanOf } from './device-range.js';
 import { LiveReadings, PastReadings } from './device-readings.js';
 import { parse } from './devices-fields.js';
 import { fixed } from './result-choice.js';
@@ -97,8 +97,26 @@ export function telemetry(ctx, arrived) {
     ctx.redraw();
   }
 
+  /** Shows the range from the first to the last reading, which may have been imported. */
+  async function showAll() {
+    const query = { from: 'start', module: ctx.module, by: 'measured', points: 1000 };
+    const asked = readings;
+    /** @type {import('../api').DeviceChart | null} */
+    const chart = await get(path`devices/${ctx.id}/history/chart`, {
+      query,
+      signal: ctx.signal,
+    }).catch(() => null); // the chart of the range reports the failure
+    if (ctx.signal.aborted || readings !== asked) return;
+
+    const firsts = chart?.fields.flatMap((f) => f.points[0]?.[0] ?? []) ?? [];
+    // The points are thinned out, so the first reading may be up to a step before the first point.
+    const from = Math.min(now() - HOUR, ...firsts) - (firsts.length ? (chart?.stepMs ?? 0) : 0);
+    fix({ from: Math.max(0, from), to: now() + 1000 });
+  }
+
   /** @param {string} name of a range */
   function choose(name) {
+    if (name === ALL) return showAll();
     if (name !== FIXED) return change({ range: name });
     fix(readings.messages || range.name ? readings.span : spanOf({ ...range, name: '1h' }));
   }
@@ -150,6 +168,8 @@ export function telemetry(ctx, arrived) {
     const words = range.name
       ? `No telemetry in this time range${skippedFiles() ? ' could be read' : ''}.`
       : 'No recent telemetry from this device was found in the log.';
+    if (!last && hasHistory && !range.name)
+      return [`${words} `, h('button', { type: 'button', click: showAll }, 'Show older readings')];
     if (!last) return words;
     const click = () => change(fixed(last - 24 * HOUR, Math.min(last + HOUR, now() + 1000)));
     return [
@@ -188,6 +208,11 @@ export function telemetry(ctx, arrived) {
           m.text || '(empty)',
         ),
       );
+    const list = h(
+      'ul',
+      { class: 'messages', tabindex: 0, 'aria-label': 'Newest messages' },
+      newest.map(item),
+    );
     /** @returns {import('./device-download.js').Selection} */
     const wanted = () => (range.name ? { ...spanOf(range), by: 'measured' } : span);
     return [
@@ -204,11 +229,15 @@ export function telemetry(ctx, arrived) {
         download?.controls(wanted, skippedFiles()),
       ),
       download?.problem(),
-      h(
-        'ul',
-        { class: 'messages', tabindex: 0, 'aria-label': 'Newest messages' },
-        newest.map(item),
-      ),
+      // Without a chart, the messages are all that there is to see.
+      readings.fields.size
+        ? h(
+            'details',
+            { class: 'raw' },
+            h('summary', {}, 'Show the messages as they were sent'),
+            list,
+          )
+        : list,
     ];
   }
 

@@ -121,7 +121,7 @@ export function table(ctx, past) {
       h('div', { class: 'row' }, h('span', {}, `${n} unsaved ${n === 1 ? 'change' : 'changes'}`),
         h('button', { type: 'button', click: discard }, 'Discard ', h('kbd', {}, 'esc')), h('button', { type: 'button', class: 'go', disabled: busy || against.length > 0 || ctx.gone !== null, click: send }, 'Save changes')),
       h('pre', { 'aria-label': 'Twin patch' }, json(patch, { indent: n > 1 ? 2 : 0 })),
-      h('p', {}, h('small', {}, 'This patch is applied only if the twin is still at version ', h('span', { class: 'm' }, ctx.twin?.version), ' (ETag ', h('span', { class: 'm' }, etag), ').')),
+      h('p', {}, h('small', {}, 'This patch is applied only if the twin is still at version ', h('span', {}, ctx.twin?.version), ' (ETag ', h('span', { class: 'm' }, etag), ').')),
       command('twin', 'patch', operand(ctx.id), ...(ctx.module ? ['--module', ctx.module] : []), operand(JSON.stringify(patch)), '--if-match', etag));
   }
 
@@ -153,6 +153,7 @@ export function table(ctx, past) {
 
   return {
     discard, get edited() { return edits.size; },
+    editTags() { [adding, asJSON, fresh.section] = [true, false, 'tags']; ctx.redraw(); focus('.twin .add input'); },
     edit() { const first = leaves(ctx.twin, ['properties', 'desired'])[0]; if (first) begin(first.path); else { adding = true; ctx.redraw(); focus('.twin .add input'); } },
     draw: () => h('section', { class: 'sheet twin' },
       h('h2', {}, ctx.module ? 'Module twin ' : 'Device twin ', h('small', {}, ctx.past ? `earlier version ${ctx.past.twin?.version ?? '–'}` : `version ${ctx.twin?.version ?? '–'}`),

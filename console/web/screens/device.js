@@ -22,6 +22,7 @@ import { rename } from './device-label.js';
 import { latestSection } from './device-latest.js';
 import { log } from './device-log.js';
 import { past } from './device-past.js';
+import { tagsSheet } from './device-tags.js';
 import { telemetry } from './device-telemetry.js';
 import { table } from './device-twin.js';
 import { followRows } from './devices-answer.js';
@@ -165,10 +166,11 @@ export async function open(page, place, signal) {
         who.refusals(),
       ] : !t ? !error && waiting('Loading the device') : [
         ...who.way(),
+        h('div', { class: 'split summary', key: 'summary' }, !hub.value.status?.edge && values?.node, tagsSheet(ctx, twin.editTags)),
         controls?.(),
         h('div', { class: 'split', key: 'split' },
           h('div', { class: 'stack' }, t.capabilities?.iotEdge && edge && h('div', { class: 'stack', key: 'edge' }, edge()), plots.draw(), plots.corrections(), twin.draw(), periods?.(), asks.commands()),
-          h('div', { class: 'stack' }, alarms(), !hub.value.status?.edge && values?.node, ctx.gone === null && actors?.(), offer?.(), may('invoke_method') && asks.methods(), who.refusals(), story.happenings(), who.facts(), certificate?.())),
+          h('div', { class: 'stack' }, alarms(), ctx.gone === null && actors?.(), offer?.(), may('invoke_method') && asks.methods(), who.refusals(), story.happenings(), who.facts(), certificate?.())),
       ],
     ];
   });

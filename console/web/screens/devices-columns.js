@@ -2,7 +2,7 @@
 
 import { h } from '../base/nodes.js';
 import { OFFER, isBookkeeping, isLatest, label, parse } from './devices-fields.js';
-import { caption, describe } from './shared-types.js';
+import { caption, describe, fieldRank } from './shared-types.js';
 
 /** @typedef {import('./devices-order.js').Sort} Sort */
 /** @typedef {ReturnType<typeof import('./devices-fields.js').fields>} Fields */
@@ -22,11 +22,12 @@ export const withSort = (columns, sort) =>
 export const splitColumns = (text) => text.match(/(?:\[\[.*?\]\]|[^,])+/gs) ?? [];
 
 /**
- * Returns the columns for a user who has not chosen any: up to three latest values, and some tags
- * or reported properties. Columns that are shown already stay, so that the list keeps still.
- * @param {Fields} known @param {string[]} shown
+ * Returns the columns for a user who has not chosen any: up to three latest values, with the main
+ * fields of types first, and some tags or reported properties.
+ * Columns that are shown already stay, so that the list keeps still.
+ * @param {Fields} known @param {string[]} shown @param {import('../api').TypeSummary[]} types
  */
-export function defaultColumns(known, shown) {
+export function defaultColumns(known, shown, types) {
   const usable = [...known].filter(
     ([name, f]) =>
       f.values.size > 0 && f.path[2] !== OFFER && !['latest.deviceId', 'tags.label'].includes(name),
@@ -34,8 +35,10 @@ export function defaultColumns(known, shown) {
   const below = (/** @type {string} */ prefix) => usable.filter(([n]) => n.startsWith(prefix));
   const rank = (/** @type {(typeof usable)[0]} */ [, { path, values }]) =>
     isBookkeeping(label(path)) ? 2 : Number(typeof [...values][0] !== 'number');
+  const inType = (/** @type {(typeof usable)[0]} */ [, { path }]) =>
+    fieldRank(types, path.slice(1));
   const candidates = [
-    ...below('latest.').sort((a, b) => rank(a) - rank(b)),
+    ...below('latest.').sort((a, b) => inType(a) - inType(b) || rank(a) - rank(b)),
     ...below('tags.'),
     ...below('properties.reported.'),
   ];

@@ -79,8 +79,8 @@ export function counts(o) {
         error ? problem(error) : !list ? waiting('Counting devices')
           : h('ul', {}, all.slice(0, SHOWN).map(({ value, devices }) => h('li', { key: JSON.stringify(value) ?? '' },
             h('button', { type: 'button', title: 'Show these devices', disabled: typeof value === 'object' && value !== null, click: () => o.pick(having(field, value)) },
-              h('span', { class: value === undefined ? '' : 'm' }, value === undefined ? '(not set)' : typeof value === 'string' ? value || '""' : json(value, { longest: 100 })),
-              h('span', { class: 'm' }, count(devices)),
+              h('span', {}, value === undefined ? '(not set)' : typeof value === 'string' ? value || '""' : json(value, { longest: 100 })),
+              h('span', {}, count(devices)),
               h('i', { style: { '--share': devices / most } }))))),
         rest.length > 0 && h('p', { class: 'empty' }, `${counted(rest.length, 'more value')} not shown`));
     },

@@ -25,7 +25,7 @@ export function selection(query, signal, redraw, wrong) {
     label: 'Query results', signal, columns: [],
     cells: (/** @type {any} */ row) => columns.map((c) => {
       const value = typeof row === 'object' && row && Object.hasOwn(row, c) ? row[c] : undefined;
-      if (c === 'deviceId' && typeof value === 'string') return h('a', { href: href('devices', value), tabindex: -1 }, value);
+      if (c === 'deviceId' && typeof value === 'string') return h('a', { class: 'm', href: href('devices', value), tabindex: -1 }, value);
       return presentValue(value === undefined ? '' : typeof value === 'string' ? value : json(value, { longest: 300 }), presentIn(row, c));
     }),
     open: (row) => { if (row?.deviceId) go('devices', row.deviceId); },

@@ -41,6 +41,9 @@ const AIMING = 1500;
 /** The condition that a typed ID becomes. */
 const BY_ID = /^STARTSWITH\(deviceId, '([^'\\]+)'\)$/;
 
+/** A conversion between units gives numbers such as 168.88888888888889. @param {unknown} v */
+const rounded = (v) => (typeof v === 'number' && !Number.isInteger(v) ? Number(v.toPrecision(8)) : v);
+
 /** A text of the query bar as a condition: an id, or how one begins, finds devices. @param {string} text */
 function conditionOf(text) {
   const t = text.trim().replace(/^where\s+/i, '');
@@ -93,8 +96,8 @@ export function open(page, place, signal) {
   list.node.addEventListener('pointermove', (/** @type {any} */ e) => { if (e.target.closest('.body')) aimed = performance.now(); });
   const latest = may('get_latest') && !state.query ? latestValues(signal, rowsChanged) : null, titles = headings(sortBy);
   /** @type {import('../api').TypeSummary[]} */
-  let types = [];
-  if (latest) loadTypes(signal).then((all) => { types = all; if (all.length) layout(); });
+  let types = [], hasTypes = false;
+  if (latest) loadTypes(signal).then((all) => { [types, hasTypes] = [all, true]; if (all.length) layout(); redraw(); });
   const tally = counts({ signal, redraw: () => redraw(), pick: (c) => filter(state.where ? `(${state.where}) AND ${c}` : c), choose: (by) => { state.by = by; amend({ by }); redraw(); } });
   const warnings = conditionWarnings(signal, () => redraw(), state.query ? 'query' : 'target');
   const chosen = state.query ? selection(state.query, signal, () => redraw(), (e) => mark(e, 0)) : null;
@@ -103,11 +106,11 @@ export function open(page, place, signal) {
   function cells(id) {
     const d = answer?.rows.get(id), states = latest?.of(id)?.$present?.latest;
     const box = may('create_job') && h('input', { type: 'checkbox', tabindex: -1, 'aria-label': `Select ${id}`, checked: state.selected.has(id), change: () => pick(id) });
-    const name = h('a', { href: href('devices', id), tabindex: -1 }, deviceName(id, asLabel(d?.tags?.label)));
+    const name = h('a', { class: 'm', href: href('devices', id), tabindex: -1 }, deviceName(id, asLabel(d?.tags?.label)));
     // As many cells of the same kind: a row keeps its nodes when its twin comes.
     const values = state.columns.map((c) => {
       const v = c === state.sort?.field && order?.values ? order.values.get(id) : read(isLatest(c) ? latest?.of(id) : d, parse(c));
-      return presentValue(v === undefined ? '' : typeof v === 'string' ? v : json(v, { longest: 200 }), isLatest(c) ? read(states, parse(c).slice(1, 2)) : undefined);
+      return presentValue(v == null ? d && h('span', { class: 'none' }, '–') : typeof v === 'string' ? v : json(rounded(v), { longest: 200 }), isLatest(c) ? read(states, parse(c).slice(1, 2)) : undefined);
     });
     if (!d) return [[box, name], '…', '', ...values, ''];
     const late = apart(d), text = late.slice(0, 5).map(write).join(', '), worst = worstOf(states);
@@ -127,8 +130,8 @@ export function open(page, place, signal) {
 
   /** Only so often: a fleet has many rows with many fields each. */
   function learn() {
-    // Without the latest values, the default columns would change a moment later.
-    if (!answer?.rows.size || (latest && !latest.surveyed)) return;
+    // Without the latest values and the types, the default columns would change a moment later.
+    if (!answer?.rows.size || (latest && !(latest.surveyed && hasTypes))) return;
     clearTimeout(learning);
     if (performance.now() - knownAt < 1000) {
       if (unlearned) learning = window.setTimeout(() => redraw(), 1000);
@@ -140,7 +143,7 @@ export function open(page, place, signal) {
     known = new Map([...fresh, ...[...known].filter(([name]) => !fresh.has(name))].slice(0, MOST));
     list.node.style.setProperty('--label', known.has('tags.label') ? '80px' : '0px');
     const tags = [...known].filter(([name, f]) => f.values.size > 0 && name.startsWith('tags.') && name !== 'tags.label').map(([name]) => name);
-    const columns = withSort(state.automatic ? defaultColumns(known, state.columns) : state.columns, state.sort);
+    const columns = withSort(state.automatic ? defaultColumns(known, state.columns, types) : state.columns, state.sort);
     if (columns.join() !== state.columns.join()) {
       state.columns = columns;
       queueMicrotask(layout); // the headings must be made outside of a drawing
@@ -156,7 +159,7 @@ export function open(page, place, signal) {
     if (answer && !answer.error) tally.update(state.by, answer);
     return [
       h('div', { class: 'title' }, h('h1', {}, 'Devices'), all && h('span', {}, `${count(all.connected)} of ${count(all.devices)} online`),
-        may('put_device') && h('span', { class: 'end' }, h('button', { type: 'button', click: () => make('') }, 'Create device'))),
+        may('put_device') && h('span', { class: 'end' }, may('read_device_sheet') && h('a', { class: 'button', href: href('imports') }, 'Import'), h('button', { type: 'button', click: () => make('') }, 'Create device'))),
       h('div', { class: 'query' }, h('span', {}, state.query ? 'Query' : 'Filter'), bar.node,
         !state.query && h('button', { type: 'button', 'aria-pressed': state.lag, title: 'Show only devices whose reported properties differ from their desired properties', click: lag }, 'Only out-of-sync devices')),
       warnings(state.query || (state.unread || BY_ID.test(state.where) ? '' : state.where), n > 0),
@@ -192,7 +195,7 @@ export function open(page, place, signal) {
     if (state.where || state.lag) return h('div', { class: 'empty' }, h('p', {}, state.lag && !state.where ? 'No device is out of sync.' : 'No device matches this filter. The list updates automatically.'));
     if (user.devices) return empty(`No device matches your group, ${user.devices}.`);
     if (!may('put_device')) return empty('This hub has no devices yet.');
-    return empty('This hub has no devices yet. Click Create device to add the first device.', 'device', 'create', 'sensor-1');
+    return empty('This hub has no devices yet. Click Create device to add the first device, or Import for a list of devices.', 'device', 'create', 'sensor-1');
   }
 
   function picker() {

@@ -173,7 +173,7 @@ export function open(page, place, signal) {
         linkedName(file.name),
         file.leaseState && h('small', {}, ` (${LEASE_LABELS[file.leaseState]})`),
       ),
-      h('td', { class: 'n m' }, bytes(file.size)),
+      h('td', { class: 'n' }, bytes(file.size)),
       h('td', {}, time(file.modified)),
       h(
         'td',

@@ -25,7 +25,7 @@ export function bar(job, { scale = false } = {}) {
   return h('div', { class: scale ? 'ruled scale' : 'ruled' },
     h('div', { class: 'shares', role: 'img', 'aria-label': inWords(job) },
       shares(job).map((s) => s.devices > 0 && h('span', { key: s.state, class: s.state, style: { 'flex-grow': s.devices } }))),
-    scale && [h('div', { class: 'ticks' }), h('div', { class: 'numbers m', 'aria-hidden': 'true' }, [0, 25, 50, 75, 100].map((n) => h('span', { style: { left: `${n}%`, translate: `-${n}%` } }, n === 100 ? '100 %' : n)))]);
+    scale && [h('div', { class: 'ticks' }), h('div', { class: 'numbers', 'aria-hidden': 'true' }, [0, 25, 50, 75, 100].map((n) => h('span', { style: { left: `${n}%`, translate: `-${n}%` } }, n === 100 ? '100 %' : n)))]);
 }
 
 /** @type {Record<string, Parameters<typeof badge>>} */

@@ -49,9 +49,9 @@ export function configurations(place, signal) {
       oneError ? problem(oneError) : !one ? waiting('Loading the configuration') : [
         h('dl', { class: 'facts' },
           h('dt', {}, 'Target condition'), h('dd', { class: 'm' }, one.targetCondition || 'none'),
-          h('dt', {}, 'Priority'), h('dd', { class: 'm' }, one.priority),
+          h('dt', {}, 'Priority'), h('dd', {}, one.priority),
           h('dt', {}, 'Last updated'), h('dd', {}, time(one.lastUpdatedTimeUtc)),
-          Object.entries(one.metrics.queries).map(([name, query]) => [h('dt', { title: query }, name), h('dd', { class: 'm' }, count(one.metrics.results[name]))])),
+          Object.entries(one.metrics.queries).map(([name, query]) => [h('dt', { title: query }, name), h('dd', {}, count(one.metrics.results[name]))])),
         h('pre', {}, json(one.content, { indent: 2 }))],
       command('configuration', 'show', operand(chosen)));
   }

@@ -54,7 +54,7 @@ function list(page, place, signal) {
     label: 'Jobs', signal, key: (/** @type {Job} */ j) => j.jobId,
     columns: [{ title: 'Job', width: 'minmax(0, 8fr)' }, { title: 'Progress', width: 'minmax(0, 2fr)', class: 'progress' }, { title: 'Devices', width: 'minmax(0, 5fr)' }, { title: 'Status', width: '88px' }, { title: 'Created', width: '112px', class: 'n' }],
     cells: (j) => [
-      [h('a', { href: href('jobs', j.jobId) }, j.jobId), h('small', {}, ` ${deed(j)}`)], [bar(j), h('span', { class: 'narrow', 'aria-hidden': 'true' }, share(j))], inWords(j),
+      [h('a', { class: 'm', href: href('jobs', j.jobId) }, j.jobId), h('small', {}, ` ${deed(j)}`)], [bar(j), h('span', { class: 'narrow', 'aria-hidden': 'true' }, share(j))], inWords(j),
       status(j), time(j.createdTime),
     ],
     open: (j) => go('jobs', j.jobId),

@@ -96,7 +96,7 @@ export function clientsSection(ctx) {
       ),
       h('td', { class: 'wide' }, presence(c)),
       h('td', { class: 'wide' }, subscriptions(c), c.will && will(c.will)),
-      h('td', { class: 'n m' }, count(c.backlog), h('small', { class: 'unit' }, ' waiting')),
+      h('td', { class: 'n' }, count(c.backlog), h('small', { class: 'unit' }, ' waiting')),
       h(
         'td',
         { class: 'n' },

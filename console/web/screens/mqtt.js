@@ -12,7 +12,6 @@ import { view } from '../base/state.js';
 import { clientsSection } from './mqtt-clients.js';
 import { loginsSection } from './mqtt-logins.js';
 import { rulesSection } from './mqtt-rules.js';
-import { sensorsSection } from './mqtt-sensors.js';
 import { topicsSection } from './mqtt-topics.js';
 import { repeat } from './shared-repeat.js';
 
@@ -25,6 +24,19 @@ import { repeat } from './shared-repeat.js';
  * @property {() => void} redraw
  * @property {import('../api').MQTTStatus | undefined} status
  */
+
+/** Loads the section of sensor rules, which has a script of its own. @param {Context} ctx */
+function sensorsSection(ctx) {
+  /** @type {() => import('../base/nodes.js').Child} */
+  let content = () => waiting('Loading sensor rules');
+  import('./sensors.js')
+    .then(
+      (m) => (content = m.sensorsSection(ctx)),
+      (error) => (content = () => problem(error)),
+    )
+    .then(ctx.redraw);
+  return () => content();
+}
 
 const sections = [
   { id: '', title: 'Topics', needs: 'list_mqtt_topics', start: topicsSection },

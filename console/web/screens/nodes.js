@@ -73,7 +73,7 @@ export function open(page, _place, signal) {
     const words = [m.noAnswer, m.noLog && 'cannot reach the log', m.steppedAside && 'not serving because of a network split', m.leaving && 'leaving the cluster', m.diskFull && 'disk full', m.weight === 0 && 'accepts no partitions (weight 0)'].filter(Boolean).join(', ');
     return h('tr', { key: m.process }, h('td', { class: 'm' }, m.node, m.asked && h('small', { class: 'note' }, 'this node'), m.address && h('div', {}, h('small', {}, m.address, m.zone && `, zone ${m.zone}`))),
       h('td', { class: 'strips' }, strip(m, c.partitions.length), h('div', { class: words ? 'narrow late' : 'narrow' }, `Lag: ${counted(lag, 'record')}. ${words ? `State: ${words}` : `Device connections: ${count(m.connections)}`}`)),
-      h('td', { class: 'n m' }, late(lag)), h('td', { class: 'n m' }, m.noAnswer ? '–' : count(m.connections)),
+      h('td', { class: 'n' }, late(lag)), h('td', { class: 'n' }, m.noAnswer ? '–' : count(m.connections)),
       h('td', {}, h('span', { class: `status ${m.noAnswer || m.noLog || m.steppedAside || m.diskFull ? 'fail' : words ? 'warn' : 'good'}` }, words || 'Online')));
   }
 
@@ -81,7 +81,7 @@ export function open(page, _place, signal) {
   function absentNode(n) {
     const since = () => [`${n.state === 'gone' ? 'Offline' : 'Unreachable'} since `, time(n.since)];
     return h('tr', { key: n.process }, h('td', { class: 'm' }, n.node, n.address && h('div', {}, h('small', {}, n.address))),
-      h('td', { class: 'strips' }, h('div', { class: 'narrow bad' }, since())), h('td', { class: 'n m' }, '–'), h('td', { class: 'n m' }, '–'), h('td', {}, h('span', { class: 'status fail' }, since())));
+      h('td', { class: 'strips' }, h('div', { class: 'narrow bad' }, since())), h('td', { class: 'n' }, '–'), h('td', { class: 'n' }, '–'), h('td', {}, h('span', { class: 'status fail' }, since())));
   }
 
   /** Pipelines that stand still at a partition, with why. */

@@ -40,13 +40,7 @@ const row = (label, n, where) =>
   h(
     'li',
     {},
-    h(
-      'a',
-      { href: href('devices', '', { where }) },
-      label,
-      ' ',
-      h('span', { class: 'm' }, count(n)),
-    ),
+    h('a', { href: href('devices', '', { where }) }, label, ' ', h('span', {}, count(n))),
   );
 
 /** Returns the function that draws the section. @param {AbortSignal} signal @param {() => void} changed */

@@ -27,6 +27,7 @@ export function open(page, place, signal) {
   const whole = seesHub(), changed = () => redraw();
   const how = whole ? health(signal, changed) : null, yours = may('connection_string') && may('put_device') ? connect(place, signal) : null;
   const devices = fleet(signal, changed), day = whole ? traffic(signal, changed) : null, boards = dashboardLinks(signal, changed);
+  const steps = firstSteps(signal, changed);
   const urgent = may('list_alarms') ? attention(signal, changed) : null; // a gateway has no alarms
   /** Draws the status of an edge gateway, once that panel is loaded. @type {(() => import('../base/nodes.js').Child) | undefined} */
   let edge;
@@ -44,7 +45,7 @@ export function open(page, place, signal) {
       h('div', { class: 'split' },
         h('div', { class: 'stack' },
           !firstRun && h('div', { class: 'attention' }, urgent?.()),
-          yours && firstSteps(firstRun, changed),
+          yours && steps(),
           // A gateway's registry also holds the gateway itself, so its panel above counts the children instead.
           status && !firstRun && h('div', { class: 'lead' }, !status.edge && devices(), day?.()),
           status ? runsHub() && way(hub.value, state.figures) : waiting('Loading the hub’s status'),

@@ -56,7 +56,7 @@ function row(placed) {
   const flow = (label, perSecond, total) =>
     h(
       'td',
-      { class: 'm n', 'data-label': label, title: figures && `${count(total)} in total` },
+      { class: 'n', 'data-label': label, title: figures && `${count(total)} in total` },
       rate(perSecond),
     );
   return h(
@@ -79,7 +79,7 @@ function row(placed) {
     flow('Out/s', figures?.rowsOutPerSecond, figures?.rowsOut),
     h(
       'td',
-      { class: 'm n', 'data-label': state && 'State' },
+      { class: 'n', 'data-label': state && 'State' },
       state && [
         bytes(state.memoryBytes),
         state.spilledBytes > 0 && h('small', {}, `${bytes(state.spilledBytes)} on disk`),

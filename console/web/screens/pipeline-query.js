@@ -47,18 +47,18 @@ export function query(text) {
 
 /** @param {import('../api').Pipeline} p */
 export function policies(p) {
-  const fact = (/** @type {string} */ name, /** @type {string | undefined} */ by, /** @type {string | undefined} */ action) => [h('dt', {}, name), h('dd', { class: 'm' }, `${span(by) ? duration(span(by)).replace('.0 s', ' s') : '0 s'}${action ? `, then ${action}` : ''}`)];
+  const fact = (/** @type {string} */ name, /** @type {string | undefined} */ by, /** @type {string | undefined} */ action) => [h('dt', {}, name), h('dd', {}, `${span(by) ? duration(span(by)).replace('.0 s', ' s') : '0 s'}${action ? `, then ${action}` : ''}`)];
   const shuffled = (p.partitions ?? []).filter((q) => q.source?.endsWith('.shuffle')).length;
   const tolerances = p.late === p.outOfOrder && p.onLate === p.onOutOfOrder ? [fact('Delay', p.late, p.repair ? 'repair' : p.onLate)]
     : [fact('Late tolerance', p.late, p.onLate), fact('Out-of-order tolerance', p.outOfOrder, p.onOutOfOrder)];
   return h('section', {}, h('dl', {},
     timed(p.query) ? [...tolerances, fact('Early tolerance', p.early, p.onEarly)]
       : [h('dt', {}, 'Records are timed by'), h('dd', {}, 'arrival time')],
-    p.repair && [h('dt', {}, 'Repair period'), h('dd', { class: 'm' }, inDays(p.repair))],
+    p.repair && [h('dt', {}, 'Repair period'), h('dd', {}, inDays(p.repair))],
     p.soFar && [h('dt', {}, 'Open windows'), h('dd', {}, 'shown so far')],
     p.format && [h('dt', {}, 'Payload format'), h('dd', {}, describeFormat(p))],
-    p.grace && [h('dt', {}, 'Grace period'), h('dd', { class: 'm' }, p.grace)],
-    p.stateTtl && [h('dt', {}, 'State TTL'), h('dd', { class: 'm' }, brief(p.stateTtl))],
+    p.grace && [h('dt', {}, 'Grace period'), h('dd', {}, p.grace)],
+    p.stateTtl && [h('dt', {}, 'State TTL'), h('dd', {}, brief(p.stateTtl))],
     p.key && p.key !== 'deviceId' && [h('dt', {}, 'Partition key'), h('dd', { class: 'm' }, p.key)],
     shuffled ? [h('dt', {}, 'Shuffle partitions'), h('dd', {}, String(shuffled))] : null,
     p.rules ? [h('dt', {}, 'SQL rules'), h('dd', {}, `version ${p.rules}`)] : null,

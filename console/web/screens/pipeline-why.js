@@ -49,7 +49,7 @@ export function why(o) {
   const wait = end - held.mark, idle = end + (o.timed ? held.late : 0);
   return [
     partial,
-    h('p', {}, wait > 0 ? [closing ? 'Closing. Some partitions have already written their rows for this window. The other rows follow when the slowest watermark passes ' : 'Open. This window closes when the watermark passes ', h('span', { class: 'm' }, clock(end, 3)), `, in about ${duration(Math.ceil(wait / 1000) * 1000).replace('.0 s', ' s')}.`] : 'Closing. The watermark has passed the end of this window, and the pipeline is collecting the results from all partitions.'),
+    h('p', {}, wait > 0 ? [closing ? 'Closing. Some partitions have already written their rows for this window. The other rows follow when the slowest watermark passes ' : 'Open. This window closes when the watermark passes ', h('span', {}, clock(end, 3)), `, in about ${duration(Math.ceil(wait / 1000) * 1000).replace('.0 s', ' s')}.`] : 'Closing. The watermark has passed the end of this window, and the pipeline is collecting the results from all partitions.'),
     h('dl', {},
       fact(key && detail ? 'Partition of this key' : 'Slowest partition', held.named ? `${held.partition} of ${held.source}` : String(held.partition)),
       sum(held, o.timed).map(([name, value, tone]) => fact(name, value, tone)),

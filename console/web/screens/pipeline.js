@@ -115,7 +115,7 @@ export async function open(page, place, signal) {
       p.catchUp && h('div', { class: 'problem yet', key: 'catching-up' },
         h('p', {}, h('b', {}, 'Catching up'), `: ${p.catchUp.percent}% done, ${counted(p.catchUp.left, 'record')} left. Other pipelines are not delayed.`),
         h('progress', { 'aria-label': 'Progress of catching up', max: 100, value: p.catchUp.percent })),
-      p.switch?.pending && p.switch.at && h('div', { class: 'problem yet', role: 'status', key: 'switch' }, h('p', {}, 'The query was changed. The previous query writes the rows up to the event time ', h('span', { class: 'm', title: iso(p.switch.at) }, when(p.switch.at)), ', and this query writes the later rows.')),
+      p.switch?.pending && p.switch.at && h('div', { class: 'problem yet', role: 'status', key: 'switch' }, h('p', {}, 'The query was changed. The previous query writes the rows up to the event time ', h('span', { title: iso(p.switch.at) }, when(p.switch.at)), ', and this query writes the later rows.')),
       remarksOf(p),
       Boolean(p.newerRules?.length) && may('upgrade_pipeline') && h('div', { class: 'problem yet', key: 'rules' },
         h('p', {}, 'Switching to the new SQL rules recomputes the open windows and cannot be undone. Changing the query also switches to the new rules.'),
@@ -161,7 +161,7 @@ export async function open(page, place, signal) {
     const m = moment(), step = stepOf(m), end = isFinite(state.chosen) ? state.chosen : time.chosen, d = state.detail;
     return h('aside', { class: 'sheet' },
       m && step && [
-        h('h2', {}, isFinite(end) ? ['Window ending at ', h('time', { class: 'm', title: iso(end), datetime: iso(end) }, clock(end, end % 1000 ? 3 : 0))] : 'No window yet'),
+        h('h2', {}, isFinite(end) ? ['Window ending at ', h('time', { title: iso(end), datetime: iso(end) }, clock(end, end % 1000 ? 3 : 0))] : 'No window yet'),
         h('section', { 'aria-live': isFinite(state.chosen) ? 'polite' : 'off' },
           isFinite(end) ? why({ end, now: m.now, mark: m.mark, written: line.written, window: step.windows.get(end), held: state.key && d ? heldAs(d) : heldBy(m), timed: timed(p.query), key: state.key, detail: d, waits: m.waits })
             : h('p', {}, p.state === 'suspended' ? 'New windows open after you resume the pipeline.' : p.switch?.pending ? 'The open windows of the previous query are not shown here.' : 'The first window opens when a record arrives.'),

@@ -132,7 +132,7 @@ export function lastWindow(place, signal) {
         closed && h('small', {}, `${counted(closed.rows, 'row')} from ${counted(closed.records, 'record')}, ${seconds(now() - end)} ago`), into[0] && h('a', { href: to }, `View topic ${into[0]}`)),
       list.length ? h('div', { class: 'scroll' }, h('table', { key: end },
         h('thead', {}, h('tr', {}, names.map((n) => h('th', { key: n, class: typeof list[0].value === 'object' && typeof (/** @type {any} */ (list[0].value))?.[n] === 'number' ? 'n' : '' }, n)))),
-        h('tbody', { class: 'm' }, list.map((r) => h('tr', { key: `${r.partition}:${r.offset}` }, names.length ? names.map((n) => cell(/** @type {any} */ (r.value)?.[n])) : h('td', {}, json(r.value, { longest: 200 })))))))
+        h('tbody', {}, list.map((r) => h('tr', { key: `${r.partition}:${r.offset}` }, names.length ? names.map((n) => cell(/** @type {any} */ (r.value)?.[n])) : h('td', {}, json(r.value, { longest: 200 })))))))
         : h('p', { class: 'more' }, time?.windows.length ? 'Results appear here when the next window closes.' : 'No results yet.'),
       all > list.length && h('p', { class: 'more' }, h('a', { href: to }, `View ${counted(all - list.length, 'more row')}`)),
       into[0] && command('tail', operand(into[0])),

@@ -74,7 +74,7 @@ export function queriesSheet(signal) {
       h('td', { class: 'm' }, `${q.origin} ${q.client ?? ''}`),
       h('td', { class: 'm' }, q.node),
       h('td', {}, q.state === 'waiting' ? 'Waiting' : `Running, ${Math.floor(100 * q.done)}%`),
-      h('td', { class: 'm' }, `${duration(q.elapsedMs)} of ${duration(q.timeoutMs)}`),
+      h('td', {}, `${duration(q.elapsedMs)} of ${duration(q.timeoutMs)}`),
       h('td', { class: 'n actions stay' }, h('button', button, 'Cancel query')),
     );
   }

@@ -89,7 +89,7 @@ function row(pool) {
       h('small', { class: 'narrow' }, usage),
     ),
     h('td', { class: 'm' }, pool.node),
-    numbers.map((text) => h('td', { class: 'n m' }, text)),
+    numbers.map((text) => h('td', { class: 'n' }, text)),
     h('td', { class: 'wide' }, holders.join(', ') || 'None'),
   );
 }

@@ -45,7 +45,7 @@ export function open(page, place, signal) {
   /** @param {Routing} r */
   function routesSheet(r) {
     const all = tests.taken('')?.[1];
-    const taken = (/** @type {string} */ name) => h('td', { class: 'n m' }, count(tests.taken(name)?.[0]));
+    const taken = (/** @type {string} */ name) => h('td', { class: 'n' }, count(tests.taken(name)?.[0]));
     return h('section', { class: 'sheet', 'aria-label': 'Routes' },
       h('h2', {}, 'All routes', editable && h('span', { class: 'end' }, h('button', { type: 'button', click: () => edit(null) }, 'New route ', h('kbd', { 'aria-hidden': 'true' }, 'n')))),
       h('div', { class: 'scroll' }, h('table', {},
@@ -53,7 +53,7 @@ export function open(page, place, signal) {
         h('tbody', {}, r.routes.slice(0, 1000).map((route) => routeRow(route, taken(route.name))),
           h('tr', { key: '$fallback' }, h('td', { class: 'm' }, '$fallback'),
             h('td', { class: 'wide' }, 'Messages that match no route ', editable && h('button', { type: 'button', class: 'small', click: fallback }, r.fallback ? 'Disable' : 'Enable'), h('div', { class: r.fallback ? 'narrow m' : 'narrow late' }, r.fallback ? 'Endpoint: events' : 'These messages are dropped.')),
-            r.fallback ? h('td', { class: 'm' }, 'events') : h('td', { class: 'late' }, 'None (messages are dropped)'), taken(''), h('td', { class: 'n m' }, count(r.fallback ? r.messages.fallback ?? 0 : null)))))),
+            r.fallback ? h('td', { class: 'm' }, 'events') : h('td', { class: 'late' }, 'None (messages are dropped)'), taken(''), h('td', { class: 'n' }, count(r.fallback ? r.messages.fallback ?? 0 : null)))))),
       h('div', { class: 'body' }, r.systemEvents ? 'System events are on: Event Hubs consumers receive twin, lifecycle, connection and job events without a route. ' : 'System events are off: Event Hubs consumers receive twin, lifecycle, connection and job events only through a route. ',
         editable && h('button', { type: 'button', class: 'small', click: systemEvents }, r.systemEvents ? 'Turn off system events' : 'Turn on system events')),
       h('div', { class: 'body' }, `Twin activity is ${r.twinActivity ? 'on' : 'off'}: telemetry updates lastActivityTime in the twins topic every ${r.twinActivity ? 'minute' : 'hour'}. `,
@@ -71,7 +71,7 @@ export function open(page, place, signal) {
       h('td', { class: 'm wide' }, source, source && route.condition && ' where ', route.condition || (source ? '' : 'All messages'),
         hint && h('div', { class: 'late hint' }, hint.message),
         h('div', { class: 'narrow' }, `${counted(route.matched ?? 0, 'message')} routed to ${route.endpoints.join(', ')}`)),
-      h('td', { class: 'm wide' }, route.endpoints.join(', ')), taken, h('td', { class: 'n m' }, count(route.matched ?? 0)));
+      h('td', { class: 'm wide' }, route.endpoints.join(', ')), taken, h('td', { class: 'n' }, count(route.matched ?? 0)));
   }
 
   /** @param {Routing} r */
@@ -94,7 +94,7 @@ export function open(page, place, signal) {
       h('td', { class: `wide ${e.suspended ? 'bad' : late}` }, e.suspended ? 'suspended' : hook ? hook.state ?? 'idle' : 'active', cause && `: ${cause}`,
         hook?.deadLetters ? h('div', { class: 'bad' }, counted(hook.deadLetters, 'dead letter')) : null,
         h('div', { class: 'narrow' }, `${counted(e.copies, 'message')} routed`, waits > 0 && `, ${count(waits)} pending`)),
-      h('td', { class: 'n m' }, count(e.copies)), h('td', { class: `n m ${late}` }, hook ? count(waits) : '–'), h('td', { class: `n m ${late}` }, waits && isFinite(behind) ? duration(Math.max(0, behind)) : '–'));
+      h('td', { class: 'n' }, count(e.copies)), h('td', { class: `n ${late}` }, hook ? count(waits) : '–'), h('td', { class: `n ${late}` }, waits && isFinite(behind) ? duration(Math.max(0, behind)) : '–'));
   }
 
   const enrichmentsSheet = (/** @type {Routing} */ r) => r.enrichments.length > 0 && h('section', { class: 'sheet', 'aria-label': 'Enrichments' },

@@ -101,7 +101,7 @@ export const alarmList = (alarms, acknowledge) =>
           a.muted && ', muted',
           a.flapping && ', flapping',
         ),
-        h('small', { class: 'm values' }, firstAndLatest(a)),
+        h('small', { class: 'values' }, firstAndLatest(a)),
         acknowledge &&
           !a.acknowledged &&
           h(

@@ -25,6 +25,27 @@ export function describe(types, path) {
   return { label: agreed('label'), unit: agreed('unit') };
 }
 
+/** Fields that are about the device itself, and not about what it measures. */
+const DIAGNOSTIC = /^(batt|link_?quality$|lqi$|rssi$|snr$|signal|uptime|last_?seen$|firmware)/i;
+/** Higher than the place of any field in its type. */
+const UNDECLARED = 1000;
+
+/**
+ * Returns a number that is lowest for the main fields, which are the first fields of each type.
+ * @param {import('../api').TypeSummary[]} types @param {string[]} path
+ */
+export function fieldRank(types, path) {
+  const name = path.join('.').toLowerCase();
+  if (DIAGNOSTIC.test(name)) return UNDECLARED + 1;
+
+  const places = types.map((t) =>
+    t.fields
+      .filter((f) => !DIAGNOSTIC.test(f.name))
+      .findIndex((f) => f.name.toLowerCase() === name),
+  );
+  return Math.min(UNDECLARED, ...places.filter((place) => place >= 0));
+}
+
 /** Returns a text such as "Room temperature (°C)". @param {Description} field @param {string} name */
 export const caption = ({ label, unit }, name) => (label || name) + (unit ? ` (${unit})` : '');
 

@@ -150,11 +150,11 @@ export function open(page, place, signal) {
       s.definition.alarms
         ? h('td', {}, h('a', { href: href('alarms') }, 'Alarms'))
         : h('td', { class: 'm' }, h('a', { href: href('results', s.topic) }, s.topic)),
-      h('td', { class: 'n m' }, sinkLag(s)),
-      h('td', { class: 'n m' }, count(s.delivered)),
+      h('td', { class: 'n' }, sinkLag(s)),
+      h('td', { class: 'n' }, count(s.delivered)),
       h(
         'td',
-        { class: 'n m' },
+        { class: 'n' },
         s.deadLetters
           ? h(
               'a',

@@ -1,9 +1,11 @@
 // One line about the history, which tells the user how far back a query can reach.
 
+import { href } from '../base/address.js';
 import { sentence } from '../base/editor.js';
 import { bytes } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { time } from '../base/parts.js';
+import { may } from '../base/rights.js';
 
 /** @param {import('../api').HistoryStatus} history @param {string} source `devices` or a topic */
 export function historyLine({ enabled, reason, sources, problems }, source) {
@@ -34,5 +36,10 @@ export function historyLine({ enabled, reason, sources, problems }, source) {
         ` Device ${kept.topDevice} sent about ${kept.topPercent}% of the data.`,
       trouble && ` ${sentence(trouble.message)}`,
     ),
+    source === 'devices' &&
+      may('import_history_file') && [
+        ' ',
+        h('a', { href: href('imports', 'readings') }, 'Import readings, or keep them for longer'),
+      ],
   ];
 }

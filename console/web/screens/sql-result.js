@@ -5,15 +5,16 @@ import { count, counted, duration, utc, wall } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { empty } from '../base/parts.js';
 import { MOST_COLUMNS, resultTable } from './result-table.js';
+import { loadTypes } from './shared-types.js';
 import { queryChart } from './sql-chart.js';
 import { typedColumns } from './sql-columns.js';
 import { downloads } from './sql-download.js';
+import { namedResult } from './sql-names.js';
 
 /** @typedef {import('./sql-run.js').Answer} Answer */
 
 /** @param {string} t */
-const instant = (t) =>
-  h('time', { class: 'm', datetime: t, title: t }, wall(t).slice(0, 19).replace('T', ' '));
+const instant = (t) => h('time', { datetime: t, title: t }, wall(t).slice(0, 19).replace('T', ' '));
 
 /** Says what a query has returned and read. @param {Answer} answer */
 export const outcome = ({ rows, cut, summary }) =>
@@ -32,14 +33,28 @@ export function queryResult(query, signal, remember, redraw) {
     download = downloads(signal, redraw);
   let fillTable = () => {};
   let single = false;
+  /** @type {import('../api').TypeSummary[]} */
+  let types = [];
   utc.watch(() => fillTable(), signal);
+  loadTypes(signal).then((all) => {
+    types = all;
+    if (all.length) fillTable();
+  });
 
   return {
     /** @param {Answer} answer */
     show({ rows, summary }) {
       const columns = typedColumns(summary.columns.slice(0, MOST_COLUMNS), rows);
-      const list = rows.map((values, offset) => ({ values, offset, partition: 0, time: 0 }));
-      fillTable = () => table.show(list, columns, '');
+      fillTable = () => {
+        const named = namedResult(columns, rows, summary.period, types);
+        const list = named.rows.map((values, offset) => ({
+          values,
+          offset,
+          partition: 0,
+          time: 0,
+        }));
+        table.show(list, named.columns, '');
+      };
       fillTable();
       table.node.scrollTo(0, 0);
       chart.show(rows, columns, summary);

@@ -25,7 +25,6 @@ import { repeat } from './shared-repeat.js';
 import { loadExamples } from './sql-examples.js';
 import { fieldList } from './sql-fields.js';
 import { historyLine } from './sql-history.js';
-import { importList } from './sql-imports.js';
 import { pipelineFor } from './sql-pipeline.js';
 import { outcome, queryResult } from './sql-result.js';
 import { runQuery } from './sql-run.js';
@@ -104,7 +103,6 @@ export function open(page, place, signal) {
     return { ...asked, ...range };
   }
 
-  const imports = importList(signal, () => redraw());
   const redraw = view(page, signal, () => {
     const { running, answer, error, reasons } = state;
     const { from, to, by: time } = request();
@@ -171,7 +169,6 @@ export function open(page, place, signal) {
       ),
       answer &&
         h('div', { class: 'stack answer', 'aria-busy': running !== null }, result.parts(answer)),
-      imports(),
     ];
   });
 

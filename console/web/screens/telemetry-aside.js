@@ -27,7 +27,7 @@ export function aside(signal, changed) {
     topics.every(([, , , r]) => !r.length) ? h('p', { class: 'empty' }, 'The topics for late records and dead letters are empty.')
       : h('table', {}, h('tbody', {}, topics.flatMap(([topic, what, tone, reasons]) => [...new Set(reasons)].map((reason) => h('tr', { key: topic + reason },
         h('td', {}, h('a', { href: href('topics', topic, { where: `reason = ${sqlQuoted(reason)}` }) }, reason)), h('td', { class: tone }, what),
-        h('td', { class: 'n m' }, count(reasons.filter((r) => r === reason).length))))))),
+        h('td', { class: 'n' }, count(reasons.filter((r) => r === reason).length))))))),
     topics.some(([, , , r]) => r.length === COUNTED) && h('p', { class: 'more' }, h('small', {}, `Only the newest ${COUNTED} records of each topic are counted.`)),
     command('tail', operand(topics[0][0]), '--last', 20));
 }

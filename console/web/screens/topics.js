@@ -32,7 +32,7 @@ async function all(page, place, signal) {
     label: 'Topics', signal, key: (/** @type {Topic} */ t) => t.topic,
     columns: [{ title: 'Topic', width: 'minmax(160px, 2fr)' }, { title: 'Offsets', width: '96px', class: 'n' }, { title: 'Offsets per second', width: '128px', class: 'n' }, { title: 'Size', width: '80px', class: 'n' },
       { title: 'Partitions', width: '72px', class: 'n' }, { title: 'Newest record', width: '136px' }, { title: 'History', width: '64px', class: 'n' }, { title: 'Written by', width: 'minmax(120px, 2fr)' }],
-    cells: (t) => [h('a', { href: href('topics', t.topic, { where }) }, t.topic), count(t.records), rate(offsets.rate(t.topic)),
+    cells: (t) => [h('a', { class: 'm', href: href('topics', t.topic, { where }) }, t.topic), count(t.records), rate(offsets.rate(t.topic)),
       bytes(t.bytes), count(t.partitions), t.newest ? time(t.newest) : '–', t.history ?? '–', writers(t)],
     open: (t) => go('topics', t.topic, { where }),
   });

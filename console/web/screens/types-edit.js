@@ -8,6 +8,7 @@ import { h } from '../base/nodes.js';
 import { command, confirm, manual, problem, said } from '../base/parts.js';
 import { view } from '../base/state.js';
 import { saveChecked } from './resource-edit.js';
+import { askForType } from './types-form.js';
 import { justSaved, remarks, sheet } from './types-parts.js';
 import { previewOf, typePreview } from './types-preview.js';
 
@@ -93,6 +94,19 @@ export async function editType(page, name, signal) {
   /** Compiles the text, to learn its name and its devices. */
   const compile = () => previewOf(text.value, [], signal);
 
+  /** Compiles only the name and the devices of a text whose fields are missing or wrong. @param {unknown} error of the whole text */
+  function compileHead(error) {
+    const head = text.value.match(/^(name|devices) *:.*(\n[ \t].*)*/gm) ?? [];
+    const yaml = [...head, 'fields: {value: {type: number}}'].join('\n');
+    return previewOf(yaml, [], signal).catch(() => Promise.reject(error));
+  }
+
+  /** Unlike setting the value, inserting can be undone with Ctrl+Z. @param {string} yaml */
+  function replaceText(yaml) {
+    text.area.select();
+    text.insert(yaml);
+  }
+
   async function save() {
     const yaml = text.value;
     const target = name || (await compile()).name;
@@ -127,14 +141,12 @@ export async function editType(page, name, signal) {
 
   async function suggest() {
     const before = text.value;
-    const compiled = await compile();
+    const compiled = await compile().catch((error) => compileHead(error));
     const query = { devices: compiled.devices, name: name || compiled.name };
     const { yaml, notes } = await get('type-suggestion', { query, signal });
     if (text.value !== before) return; // the user has gone on typing
     state.notes = notes ?? [];
-    // Unlike setting the value, inserting can be undone with Ctrl+Z.
-    text.area.select();
-    text.insert(yaml);
+    replaceText(yaml);
     said.set('Replaced the text with a suggestion. Ctrl+Z restores your text.');
   }
 
@@ -179,8 +191,9 @@ export async function editType(page, name, signal) {
           h(
             'p',
             { class: 'note' },
+            !name && [button('Fill in a form', () => askForType(signal, replaceText)), ' '],
             button('Suggest from recent messages', () => act(suggest)),
-            ' It reads the messages of the devices that your text selects. ',
+            ' A suggestion reads the messages of the devices that your text selects. ',
             manual('reference/device-types.md', 'View all settings of a type'),
           ),
           command('type', 'apply', '-f', `${name || 'TYPE'}.yaml`),

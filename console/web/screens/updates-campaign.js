@@ -216,7 +216,7 @@ const failures = (c) =>
           h(
             'p',
             { class: 'failure', key: f.reason },
-            h('b', { class: 'm bad' }, count(f.devices)),
+            h('b', { class: 'bad' }, count(f.devices)),
             h('span', {}, f.reason || 'The device gave no reason.'),
           ),
         )

@@ -5,10 +5,12 @@ import { h } from '../base/nodes.js';
 import { command, confirm, empty, operand, problem, said, time, waiting } from '../base/parts.js';
 import { user as me } from '../base/rights.js';
 import { view } from '../base/state.js';
+import { tagPicker } from './form-tags.js';
 import { formField } from './shared-field.js';
 import { repeat } from './shared-repeat.js';
 import { showSecret } from './users-secret.js';
 import { sessionsSheet } from './users-sessions.js';
+import { tiesSheet } from './users-ties.js';
 
 /** @typedef {import('../api').User} User */
 
@@ -40,7 +42,11 @@ export function open(page, _place, signal) {
     busy: false,
   };
   const signedIn = sessionsSheet(signal);
-  const redraw = view(page, signal, () => [usersSheet(), signedIn]);
+  const byTag = tagPicker(signal, () => redraw());
+  const ties = tiesSheet(signal, () => redraw());
+  const hasGroupTopics = () =>
+    Boolean(state.draft?.groupTopics || state.list.value?.users.some((u) => u.groupTopics));
+  const redraw = view(page, signal, () => [usersSheet(), hasGroupTopics() && ties(), signedIn]);
 
   function usersSheet() {
     const { value, error } = state.list;
@@ -210,6 +216,11 @@ export function open(page, _place, signal) {
           changed: redraw,
         }),
         draft.role !== 'admin' &&
+          byTag(draft.devices, (condition) => {
+            draft.devices = condition;
+            redraw();
+          }),
+        draft.role !== 'admin' &&
           formField(
             draft,
             'devices',
@@ -218,7 +229,7 @@ export function open(page, _place, signal) {
               hint: 'Optional. The user then sees only the devices that match this condition on tags and deviceId.',
               changed: redraw,
             },
-            { placeholder: "tags.site = 'milan'" },
+            { class: 'm', placeholder: "tags.site = 'milan'" },
           ),
         hasTopics &&
           formField(
@@ -239,7 +250,7 @@ export function open(page, _place, signal) {
             'groupTopics',
             {
               label: 'Group topics',
-              hint: 'Optional. The user can query only the group’s rows of these topics, once they are tied with gemello topic set --tie.',
+              hint: 'Optional. The user can query only the group’s rows of these topics, once they are tied below.',
               changed: redraw,
             },
             { placeholder: 'daily, monthly' },

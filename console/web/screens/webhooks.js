@@ -151,11 +151,11 @@ export function open(page, place, signal) {
         h('div', { class: 'narrow' }, routes.length > 0 && 'Routes: ', routeLinks()),
       ),
       h('td', { class: 'wide' }, routeLinks()),
-      h('td', { class: 'n m' }, count(w.delivered ?? 0)),
-      h('td', { class: 'n m' }, count(w.lag ?? 0)),
+      h('td', { class: 'n' }, count(w.delivered ?? 0)),
+      h('td', { class: 'n' }, count(w.lag ?? 0)),
       h(
         'td',
-        { class: 'n m' },
+        { class: 'n' },
         w.deadLetters
           ? h(
               'a',

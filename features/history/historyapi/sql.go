@@ -47,6 +47,7 @@ type Summary struct {
 
 	Doubts []doubts.Period `json:"doubts,omitempty"`
 	SoFar  doubts.SoFar    `json:"soFar,omitzero"`
+	Period *Period         `json:"period,omitempty"`
 }
 
 // sqlRequest is the body of a request.
@@ -217,7 +218,7 @@ func (h *handler) execute(ctx context.Context, run *sqlRun, w *export.Response) 
 	summary := Summary{
 		Columns: out.names.list, From: string(pastsql.AppendTime(nil, run.FromMillis())), To: string(pastsql.AppendTime(nil, run.ToMillis())),
 		Truncated: stats.Truncated, RowsScanned: stats.Records, ElapsedMs: max(h.Now().Sub(began).Milliseconds(), 0), CanBePipeline: run.query.IsPipeline,
-		ByWindow: stats.ByWindow, Doubts: stats.Doubts, SoFar: doubts.SoFarIn(stats.SoFar),
+		ByWindow: stats.ByWindow, Doubts: stats.Doubts, SoFar: doubts.SoFarIn(stats.SoFar), Period: periodOf(run.query, out.names.list),
 	}
 	if run.Measured {
 		summary.By = pastsql.ByMeasured

@@ -95,3 +95,22 @@ test('the first steps of an empty hub stay until they are dismissed', async (t) 
   await settled(page);
   equal(await steps.count(), 0);
 });
+
+test('the first steps tick themselves, and go away when all are done', async (t) => {
+  const hub = await own(t);
+  const page = await visit('#/overview', {}, hub);
+  const steps = page.getByRole('region', { name: 'First steps' });
+  const done = () => steps.locator('.done a').allTextContents();
+  await steps.waitFor();
+  deepEqual(await done(), []);
+
+  await hub.call('PUT', 'devices/d1', {});
+  await hub.call('PUT', 'alarm-rules/hot', { when: 'heat > 90' });
+  await eventually(async () => deepEqual(await done(), ['Add a device', 'Add an alarm rule']));
+
+  const fields = [{ name: 'heat', type: 'number' }];
+  await hub.call('PUT', 'types/oven', { name: 'oven', devices: "deviceId = 'd1'", fields });
+  await hub.call('PUT', 'pipelines/copy', { query: 'SELECT heat INTO copy FROM devices' });
+  await hub.call('PUT', 'dashboards/ovens', { title: 'Ovens', panels: [] });
+  await steps.waitFor({ state: 'detached' });
+});

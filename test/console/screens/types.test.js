@@ -1,7 +1,8 @@
 // The Device types screen, and the labels, units and readings that other screens take from a type.
-import { deepEqual, equal } from 'node:assert/strict';
+import { deepEqual, equal, match } from 'node:assert/strict';
 import { accessible, call, go, test, visit } from '../console.js';
 import { eventually } from '../mock.js';
+import { own } from '../own.js';
 import { send } from '../states.js';
 
 const LABEL = '<img src=x> Oven';
@@ -63,4 +64,40 @@ test('a type is written beside its preview, and its labels and readings reach ot
   await page.getByRole('heading', { name: 'Device types' }).waitFor();
   deepEqual((await call('GET', 'devices/kiln-1/type')).type, null);
   await call('DELETE', 'devices/kiln-1');
+});
+
+test('a type without fields gets a suggestion', async (t) => {
+  const node = await own(t);
+  await node.call('PUT', 'devices/m1', {});
+  await send('m1', { energy: 12.5 }, undefined, node);
+  const page = await visit('#/types?do=create', {}, node);
+  const text = page.getByLabel('Definition of the type');
+
+  await text.fill(`name: meter\ndevices: "deviceId = 'm1'"\nfields:\n`);
+  await page.getByRole('button', { name: 'Suggest from recent messages' }).click();
+  await eventually(async () => match(await text.inputValue(), /name: meter[^]*energy/));
+});
+
+test('the list of devices begins with the main field of each type', async (t) => {
+  const node = await own(t);
+  const types = {
+    meter: { battery: 90, water: 5.5, flow: 1 },
+    probe: { linkquality: 80, battery: 70, warmth: 21, damp: 40 },
+  };
+  for (const [name, message] of Object.entries(types)) {
+    const fields = Object.keys(message).map((field) => ({ name: field, type: 'number' }));
+    await node.call('PUT', `types/${name}`, { name, devices: `deviceId = '${name}'`, fields });
+    await node.call('PUT', `devices/${name}`, {});
+    await send(name, { ...message, linkquality: 60 }, undefined, node);
+    await eventually(async () =>
+      equal((await node.call('GET', `devices/${name}/latest`)).fields.length > 0, true),
+    );
+  }
+
+  const page = await visit('#/devices', {}, node);
+  const titles = () => page.locator('[role=columnheader].chosen').allTextContents();
+  await eventually(async () => deepEqual((await titles()).slice(0, 2).sort(), ['warmth', 'water']));
+  await eventually(async () =>
+    match(await page.getByRole('row', { name: /probe/ }).innerText(), /–/),
+  );
 });

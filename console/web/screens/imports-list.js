@@ -5,7 +5,7 @@ import { sentence } from '../base/editor.js';
 import { count, counted, ms } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { command, confirm, problem, requiredCommand, said, time } from '../base/parts.js';
-import { may } from '../base/rights.js';
+import { day, table } from './imports-parts.js';
 import { repeat } from './shared-repeat.js';
 
 /** @typedef {import('../api').HistoryImportListed} Import */
@@ -13,9 +13,8 @@ import { repeat } from './shared-repeat.js';
 const SHOWN = 50;
 const TITLES = ['File', 'Imported', 'Rows', 'Period', 'Expires', 'Actions'];
 
-/** Returns a function that draws the list. @param {AbortSignal} signal @param {() => void} redraw */
+/** @param {AbortSignal} signal @param {() => void} redraw */
 export function importList(signal, redraw) {
-  if (!may('list_history_imports')) return () => null;
   /** @type {Import[]} */
   let imports = [];
   /** Of the last undo. @type {{ error?: unknown, warnings?: string[] }} */
@@ -46,27 +45,26 @@ export function importList(signal, redraw) {
 
   /** @param {Import} im */
   function row(im) {
-    const cells = [
-      [im.name, ' ', h('small', {}, im.id)],
+    return [
+      h('span', { title: im.id }, im.name || im.id),
       time(im.time),
       [count(im.added), im.raw && ' raw'],
-      [time(im.from), ' to ', time(im.to)],
-      time(im.expires),
+      `${day(im.from)} to ${day(im.to)}`,
+      day(im.expires),
       h('button', { type: 'button', class: 'small', click: () => undo(im) }, 'Undo'),
-    ].map((cell) => h('td', {}, cell));
-    return h('tr', { key: im.id }, cells);
+    ];
   }
 
   function section() {
-    const head = h('thead', {}, h('tr', {}, ...TITLES.map((title) => h('th', {}, title))));
     const cut = imports.length > SHOWN;
-    return h('section', { class: 'sheet', 'aria-label': 'Imports' }, [
+    return h('section', { class: 'sheet', 'aria-label': 'Imports', key: 'imports' }, [
       h('h2', {}, 'Imports', cut && h('small', {}, `The newest ${SHOWN}`)),
       outcome.error ? problem(outcome.error) : null,
       outcome.warnings?.map((text) => h('p', { class: 'note late' }, sentence(text))),
-      h('table', { class: 'whole cards' }, head, h('tbody', {}, imports.slice(0, SHOWN).map(row))),
+      table('Past imports', TITLES, imports.slice(0, SHOWN).map(row)),
       (cut ? requiredCommand : command)('history', 'imports'),
     ]);
   }
-  return () => (imports.length || outcome.error || outcome.warnings ? section() : null);
+  const draw = () => (imports.length || outcome.error || outcome.warnings ? section() : null);
+  return { draw, reload };
 }
