@@ -99,6 +99,7 @@ async function correctMeter(page) {
 
   await press(page, 'Show older readings');
   await shows(region(page, 'Telemetry'), /Max 99,999.5[^]*of 731 messages/);
+  doesNotMatch(await region(page, 'Telemetry').innerText(), /before the history/);
   await picture(page, 'device');
   await press(page, 'Max 99,999.5');
   await page.getByRole('button', { name: /^Void/ }).click();
@@ -140,7 +141,10 @@ test('three buildings get meters, readings, corrections and a caretaker', async 
   await go(caretaker, `#/sql?${range}&query=${encodeURIComponent(query)}`);
   const table = region(caretaker, 'Result');
   await shows(table, /Device\s+tenant\s+Period\s+Energy \(kWh\)/);
-  await shows(table, /north-1\s+Abel\s+Mar 2024\s+3[01]0\s[^]*north-1\s+Baker\s+Apr 2024\s+300\s/);
+  await shows(
+    table,
+    /north-1\s+Abel\s+Mar\w* 2024\s+3[01]0\s[^]*north-1\s+Baker\s+Apr\w* 2024\s+300\s/,
+  );
   doesNotMatch(await table.innerText(), /south|west/);
   await picture(caretaker, 'sql');
 });

@@ -8,7 +8,7 @@
 // With `bars` a point is a bar from its time on for `step` ms, and series stand on each other.
 
 import { draw, h, keep } from './nodes.js';
-import { clock, count, wall, when } from './format.js';
+import { clock, count, dayOf, when } from './format.js';
 import { onceAFrame, still } from './state.js';
 
 /** @typedef {{ name: string, points: [time: number, value: number | null][], chosen?: boolean, tone?: 'ink' | 'water' | 'amber' | 'red' }} Series
@@ -128,11 +128,11 @@ export function chart(o) {
     g.fillStyle = ink('line');
     for (const v of o.bars ? [0, high] : marks) g.fillRect(0, Math.round(y(v)), right, 1);
     g.fillStyle = ink('ink-2');
-    const long = to - from > 43_200_000, name = (/** @type {number} */ t, digits = 0) => (long ? wall(t).slice(5, 16).replace('T', ' ') : clock(t, digits));
+    const long = to - from > 43_200_000, name = (/** @type {number} */ t, digits = 0) => (long ? `${dayOf(t)} ${clock(t).slice(0, 5)}` : clock(t, digits));
     const steps = Math.max(1, Math.min(6, Math.floor((right - left) / 110)));
     for (let i = 0; i <= steps; i++) {
       g.textAlign = i === 0 ? 'left' : i === steps ? 'right' : 'center';
-      g.fillText(name(from + ((to - from) * i) / steps), left + ((right - left) * i) / steps, height - 4);
+      g.fillText((to - from > 864e6 ? dayOf : name)(from + ((to - from) * i) / steps), left + ((right - left) * i) / steps, height - 4);
     }
     g.textAlign = 'left';
     g.save();

@@ -153,6 +153,35 @@ export class LiveReadings extends Readings {
   }
 }
 
+/**
+ * Returns the times from a device's first to its last reading in the history, or null if there is none.
+ * @param {import('./device.js').Context} ctx @returns {Promise<Span | null>}
+ */
+export async function storedSpan({ id, module, signal }) {
+  /** @param {number} from @param {number} to @returns {Promise<import('../api').DeviceChart>} */
+  function chartOf(from, to) {
+    const query = { from: iso(Math.max(from, 0)), to: iso(to), module, by: 'measured' };
+    return get(path`devices/${id}/history/chart`, { query, signal });
+  }
+  const firstOf = (/** @type {import('../api').DeviceChart} */ { fields }) =>
+    Math.min(...fields.flatMap((f) => f.points[0]?.[0] ?? []));
+
+  let chart = await chartOf(0, Math.ceil(now()) + 5 * MINUTE);
+  let from = firstOf(chart);
+  if (!isFinite(from)) return null;
+  const last = Math.max(
+    ...chart.fields.flatMap((f) => f.points.at(-1)?.[0] ?? []),
+    ...chart.newest.map((m) => ms(m.measured ?? m.time)),
+  );
+
+  // A chart is thinned out, so the first reading may be up to one step before its first point.
+  while (chart.stepMs > 1000) {
+    chart = await chartOf(from - chart.stepMs, from + 1);
+    from = Math.min(from, firstOf(chart));
+  }
+  return { from, to: last + 1000 };
+}
+
 export class PastReadings extends Readings {
   measured = true;
 

@@ -2,7 +2,7 @@
 // The corrections of the device's readings follow it.
 
 import { amend, current, go, href } from '../base/address.js';
-import { get, now, path } from '../base/api.js';
+import { now } from '../base/api.js';
 import { sentence } from '../base/editor.js';
 import { count, counted, iso, ms, when } from '../base/format.js';
 import { keys } from '../base/keys.js';
@@ -13,7 +13,7 @@ import { moving } from '../base/state.js';
 import { withoutPaths } from '../frame/hub.js';
 import { fieldPlots } from './device-plots.js';
 import { ALL, FIXED, rangeOf, rangeSelect, spanOf } from './device-range.js';
-import { LiveReadings, PastReadings } from './device-readings.js';
+import { LiveReadings, PastReadings, storedSpan } from './device-readings.js';
 import { parse } from './devices-fields.js';
 import { fixed } from './result-choice.js';
 import { rangeForm } from './result-controls.js';
@@ -99,19 +99,10 @@ export function telemetry(ctx, arrived) {
 
   /** Shows the range from the first to the last reading, which may have been imported. */
   async function showAll() {
-    const query = { from: 'start', module: ctx.module, by: 'measured', points: 1000 };
     const asked = readings;
-    /** @type {import('../api').DeviceChart | null} */
-    const chart = await get(path`devices/${ctx.id}/history/chart`, {
-      query,
-      signal: ctx.signal,
-    }).catch(() => null); // the chart of the range reports the failure
-    if (ctx.signal.aborted || readings !== asked) return;
-
-    const firsts = chart?.fields.flatMap((f) => f.points[0]?.[0] ?? []) ?? [];
-    // The points are thinned out, so the first reading may be up to a step before the first point.
-    const from = Math.min(now() - HOUR, ...firsts) - (firsts.length ? (chart?.stepMs ?? 0) : 0);
-    fix({ from: Math.max(0, from), to: now() + 1000 });
+    // If the search fails, so does the chart, which then says why.
+    const all = await storedSpan(ctx).catch(() => null);
+    if (!ctx.signal.aborted && readings === asked) fix(all ?? spanOf({ ...range, name: '1h' }));
   }
 
   /** @param {string} name of a range */

@@ -69,8 +69,9 @@ export function keepSheet(signal, redraw, changed) {
   return () => {
     if (!history) return null;
 
+    const advice = kept() < 730 * DAY ? ' To compare years, keep them for longer.' : '';
     const words = history.enabled
-      ? `The hub keeps readings for ${inWords(kept())} after they arrive or are imported, and then deletes them. To compare years, keep them for longer.`
+      ? `The hub keeps readings for ${inWords(kept())} after they arrive or are imported, and then deletes them.${advice}`
       : sentence(`the history is off: ${history.reason}`);
     return h(
       'section',

@@ -32,10 +32,9 @@ function patched(document, patch) {
   return { ...document, ...Object.fromEntries(changes) };
 }
 
-/** Compares a row with its existing device. @param {Row} row @param {boolean} update @param {AbortSignal} signal @returns {Promise<Outcome>} */
-async function compare({ deviceId, identity, twin }, update, signal) {
+/** Compares a row with its existing device. @param {Row} row @param {any} device @param {boolean} update @param {AbortSignal} signal @returns {Promise<Outcome>} */
+async function compare({ deviceId, identity, twin }, device, update, signal) {
   const [devicePath, twinPath] = [path`devices/${deviceId}`, path`twins/${deviceId}`];
-  let device = await get(devicePath, { signal });
   const identityDiffers = differs(device, identity);
   const twinDiffers = differs(await get(twinPath, { signal }), twin);
 
@@ -45,12 +44,15 @@ async function compare({ deviceId, identity, twin }, update, signal) {
   if (identity.authentication && device.authentication.type !== 'sas')
     return { refusal: 'the device does not sign in with keys; leave its keys empty' };
 
-  if (identityDiffers) {
-    const headers = { 'if-match': `"${device.etag}"` };
-    device = await call('PUT', devicePath, { body: patched(device, identity), headers, signal });
-  }
+  const replacement = {
+    body: patched(device, identity),
+    headers: { 'if-match': `"${device.etag}"` },
+  };
+  const stored = identityDiffers
+    ? await call('PUT', devicePath, { ...replacement, signal })
+    : device;
   if (twinDiffers) await call('PATCH', twinPath, { body: twin, signal });
-  return { changed, device };
+  return { changed, device: stored };
 }
 
 /** Throws if a failure is not the row's fault. @param {Row} row @param {boolean} update @param {AbortSignal} signal @returns {Promise<Outcome>} */
@@ -61,8 +63,10 @@ async function send(row, update, signal) {
   const creation = { body: { ...row.identity, initialTwin }, headers: { 'if-none-match': '*' } };
   try {
     const to = path`devices/${row.deviceId}`;
-    const device = await call('PUT', to, { ...creation, signal, also: 409 });
-    return device.error ? await compare(row, update, signal) : { changed: true, device };
+    // Trying to create an existing device would leave a refusal among its events.
+    const existing = await get(to, { signal, also: 404 });
+    if (!existing.error) return await compare(row, existing, update, signal);
+    return { changed: true, device: await call('PUT', to, { ...creation, signal }) };
   } catch (e) {
     const isRefusal = e instanceof Failure && ([400, 413].includes(e.status) || e.code === 'Path');
     if (!isRefusal) throw e;
