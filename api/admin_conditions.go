@@ -9,7 +9,7 @@ import (
 )
 
 func (a *Admin) conditionRoutes() []rest.Route {
-	checker := conditions.Checker{Twins: a.o.Queries, TwinsOf: func(c *rest.Call) conditions.Twins { return a.queriesOf(c) }}
+	checker := conditions.Checker{Twins: a.o.Queries, TwinsOf: func(c *rest.Call) conditions.Twins { return a.QueriesOf(c) }}
 	if a.o.Topics != nil {
 		checker.Recent = a.recentMessages
 	}

@@ -78,7 +78,8 @@ func (a *Admin) replyTwin(ctx context.Context, c *rest.Call, d device.Document) 
 }
 
 // queriesOf returns the queries that answer the user of a call, or nil if the node serves none.
-func (a *Admin) queriesOf(c *rest.Call) Queries {
+// QueriesOf returns the device queries of a caller, which find only the devices of the caller's group.
+func (a *Admin) QueriesOf(c *rest.Call) Queries {
 	if c.Group == nil || a.o.Queries == nil {
 		return a.o.Queries
 	}

@@ -84,6 +84,9 @@ func (p Probes) Healthz(w http.ResponseWriter, _ *http.Request) {
 	w.Write(rest.Marshal(r))
 }
 
+// Components returns the parts of this node with their details, which only users who see the whole hub may read.
+func (a *Admin) Components() []Component { return Probes{a.o.Health}.report().Components }
+
 // health is /healthz for users: its causes may quote records and other servers.
 func (a *Admin) health(_ context.Context, c *rest.Call) error {
 	r := Probes{a.o.Health}.report()

@@ -52,7 +52,7 @@ func (a *Admin) followTime(ctx context.Context, c *rest.Call, l *liveFollow, f *
 		query.Set("samples", "true")
 	}
 	return f.putNews(ctx, timeEvery, func() (event, news []byte, err error) {
-		answer, err := a.get(ctx, c, query, "pipelines", l.Pipeline, "time")
+		answer, err := a.Get(ctx, c, query, "pipelines", l.Pipeline, "time")
 		if err != nil {
 			return nil, nil, err
 		}

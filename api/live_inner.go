@@ -9,6 +9,7 @@ import (
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // innerAnswer keeps the answer of a call that a stream makes for its client.
@@ -40,9 +41,15 @@ func (a *Admin) inner(ctx context.Context, c *rest.Call, w http.ResponseWriter, 
 	}
 }
 
-// get returns what GET answers below /api/v1, as JSON. So a stream has the data of the single
+// OwnCall returns a call with an admin's rights, with which the node itself can use [Admin.Get].
+func (a *Admin) OwnCall(ctx context.Context) *rest.Call {
+	r := &http.Request{Method: http.MethodGet, URL: &url.URL{}, Header: http.Header{}, Body: http.NoBody}
+	return &rest.Call{W: &innerAnswer{}, R: r.WithContext(ctx), Log: a.Log, User: users.TokenHolder()}
+}
+
+// Get returns what GET answers below /api/v1, as JSON. So a stream has the data of the single
 // calls, and what they refuse.
-func (a *Admin) get(ctx context.Context, c *rest.Call, query url.Values, path ...string) ([]byte, error) {
+func (a *Admin) Get(ctx context.Context, c *rest.Call, query url.Values, path ...string) ([]byte, error) {
 	return a.callInner(ctx, c, c.Audit, http.MethodGet, query, nil, path)
 }
 

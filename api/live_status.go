@@ -83,7 +83,7 @@ func (a *Admin) statusMember(ctx context.Context, c *rest.Call, member string) (
 		err := a.health(ctx, a.inner(ctx, c, w, nil, nil))
 		return w.body.Bytes(), err
 	case "pipelines":
-		answer, err := a.get(ctx, c, nil, member)
+		answer, err := a.Get(ctx, c, nil, member)
 		if err != nil {
 			return nil, err
 		}
@@ -91,7 +91,7 @@ func (a *Admin) statusMember(ctx context.Context, c *rest.Call, member string) (
 		err = json.Unmarshal(answer, &list)
 		return list.Pipelines, err
 	}
-	return a.get(ctx, c, nil, member)
+	return a.Get(ctx, c, nil, member)
 }
 
 // statusCalls keeps the newest call for each member of the status. All users without a group of devices

@@ -63,7 +63,7 @@ func (s *Service) query(ctx context.Context, c *rest.Call) error {
 }
 
 func (a *Admin) query(ctx context.Context, c *rest.Call) error {
-	return answerQuery(ctx, c, a.queriesOf(c), a.o.Sealer, true, func(q *query.Query) error {
+	return answerQuery(ctx, c, a.QueriesOf(c), a.o.Sealer, true, func(q *query.Query) error {
 		return followQuery(ctx, c, a.liveOf(c), a.Heartbeat, q, func() error { return access.Revoked(c) })
 	})
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/features/history/editapi"
 	"github.com/gemello/gemello/features/history/recorder"
 	"github.com/gemello/gemello/features/postgres"
+	"github.com/gemello/gemello/features/problems"
 	"github.com/gemello/gemello/features/provisioning"
 	"github.com/gemello/gemello/features/pubsub"
 	"github.com/gemello/gemello/features/repair"
@@ -88,6 +89,7 @@ func All(o Options) []hub.Feature {
 		postgres.Feature(),
 		repair.Feature(&repairs, repair.Needs{Types: types.Stored}, o.Repairs),
 		backups.Feature(backups.Needs{Commits: commits, History: &past, Pace: o.Backup}),
+		problems.Feature(),
 	}
 }
 

@@ -1,28 +1,6 @@
 package warning
 
-import (
-	"slices"
-	"strings"
-)
-
-// maxClause is the length of a short sentence, in characters.
-const maxClause = 100
-
-// Clause shortens a long message for a list. It leaves out the advice after the first semicolon, and the words that
-// make the rest longer than a short sentence.
-func Clause(message string) string {
-	first, _, _ := strings.Cut(message, "; ")
-	chars := []rune(first)
-	if len(chars) <= maxClause {
-		return first
-	}
-
-	start := string(chars[:maxClause])
-	if space := strings.LastIndexByte(start, ' '); space > 0 {
-		start = start[:space]
-	}
-	return strings.TrimRight(start, ",:") + "…"
-}
+import "slices"
 
 // Merge returns a list with further problems, the worst first. Problems with the same code and subject have one
 // cause, so the first of them gets the details of the others. Merge does not change its arguments.

@@ -17,7 +17,7 @@ import (
 // readProbes change nothing. Those that begin with ! would show other devices to an admin.
 func readProbes() []string {
 	probes := []string{
-		"GET session", "GET openapi.json", "GET ca", "!GET devices", "GET devices?limit=3", "GET devices?after=in-child&limit=1", "GET statistics", "GET status", "GET health",
+		"GET session", "GET openapi.json", "GET ca", "!GET devices", "GET devices?limit=3", "GET devices?after=in-child&limit=1", "GET statistics", "GET status", "GET health", "GET problems",
 		"!GET refusals", "GET refusals?device=" + outsider, "!GET files", "GET files?prefix=" + marker, "!GET device-certificates", "!GET device-certificates?expiring=30d",
 		"GET devices/in-child", "GET twins/in-child", "GET twins/in-child/history", "GET devices/in-child/events",
 		"!GET jobs", "GET jobs/" + marker, "!GET campaigns", "GET campaigns/theirs", "GET campaigns/theirs/rows", "GET updates", "GET updates/fw/2.0",

@@ -29,6 +29,10 @@ func lowestLevel(method, path string) int {
 		return apitest.Operator
 	case in(path, "backups device-ca device-certificates schema-registries sensors") && method == "GET":
 		return apitest.Viewer
+	case path == "problems":
+		return apitest.Viewer
+	case first == "problems":
+		return apitest.Operator
 	case path == "mqtt/clients" && method == "GET":
 		return apitest.Viewer
 	case in(path, "mqtt/clients mqtt/publish mqtt/retained"):

@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/features/alarms/conditions"
 	"github.com/gemello/gemello/features/alarms/engine"
 	"github.com/gemello/gemello/features/alarms/rules"
+	"github.com/gemello/gemello/internal/warning"
 )
 
 // How long a request that only reads waits for the newest settings, and for the engine's counts. It
@@ -35,6 +36,8 @@ type RuleStatus struct {
 	MutedUntil     time.Time `json:"mutedUntil,omitzero"`
 	Skipped        int64     `json:"skipped"`
 	Problem        string    `json:"problem,omitempty"`
+	// Problems has the causes behind Problem that are the rule's own, for the hub's list of problems.
+	Problems []warning.Problem `json:"problems,omitempty"`
 	// Coverage is nil unless the raising condition reads messages.
 	Coverage *alarm.Coverage `json:"coverage,omitempty"`
 	// Fields are those that the conditions read. A list of rules does not have them.
@@ -93,6 +96,7 @@ func (h *handlers) describe(ctx context.Context, c *rest.Call, stored ...alarm.S
 			Active: s.Active, Unacknowledged: s.Unacknowledged, Flapping: s.Flapping, Pending: s.Pending, MutedUntil: s.MutedUntil,
 			Skipped: s.Skipped, Coverage: s.Coverage, Problem: cmp.Or(status.Problem, missingSink(&r.Rule, sinks), s.Problem),
 		}
+		list[i].Problems = problemsOf(&r.Rule, &s, sinks)
 		if s.Skipped > 0 && list[i].Problem == "" && h.WhySkipped != nil {
 			list[i].Problem = strings.Join(h.WhySkipped(r.Topic), "; ")
 		}
@@ -138,7 +142,7 @@ func (h *handlers) listRules(ctx context.Context, c *rest.Call) error {
 	list := h.describe(ctx, c, h.Rules.List()...)
 
 	for name, err := range h.Rules.Broken() {
-		list = append(list, RuleStatus{Rule: alarm.Rule{Name: name, Severity: alarm.Warning}, Problem: err.Error()})
+		list = append(list, RuleStatus{Rule: alarm.Rule{Name: name, Severity: alarm.Warning}, Problem: err.Error(), Problems: brokenRule(name, err)})
 	}
 	slices.SortFunc(list, func(a, b RuleStatus) int { return strings.Compare(a.Name, b.Name) })
 	return reply(c, RuleList{Rules: list, Topic: h.topicName(), Sinks: append([]string{}, h.Rules.Sinks()...)})

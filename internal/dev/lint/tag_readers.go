@@ -23,7 +23,7 @@ const (
 		features/dashboards/dashboardapi features/dashboards/panels features/gateways/deployments
 		features/devicetypes/advice features/devicetypes/draft features/devicetypes/typeapi
 		features/gateways/edgeadmin features/gateways/edgeapi features/history/historyapi
-		features/postgres/catalog features/postgres/session features/repair/graph hub/topicread sql/fields sql/past/recompute`
+		features/postgres/catalog features/postgres/session features/problems features/repair/graph hub/topicread sql/fields sql/past/recompute`
 )
 
 // TagReaders finds the packages that compile conditions or queries, and have not declared whether they store
