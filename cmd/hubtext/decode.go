@@ -14,9 +14,3 @@ func IsForReader(warning, reader string) bool {
 func NeedsRestart(loss string) bool {
 	return strings.HasPrefix(loss, "the pipeline must restart: ")
 }
-
-// IsAboutRecords reports whether a remark warns about a pipeline's records. Nodes of earlier releases
-// count only the last minutes.
-func IsAboutRecords(remark string) bool {
-	return strings.HasPrefix(remark, "in the last 7 days, ") || strings.HasPrefix(remark, "in the last 10 minutes, ")
-}

@@ -5,7 +5,6 @@ import (
 
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/sql/pipelinefile"
-	"github.com/gemello/gemello/windows/remark"
 )
 
 func TestTheHubStillSendsTheDecodedWords(t *testing.T) {
@@ -18,9 +17,6 @@ func TestTheHubStillSendsTheDecodedWords(t *testing.T) {
 		{name: "another reader", got: IsForReader(warning, "dai")},
 		{name: "a restart", got: NeedsRestart(pipelinefile.NeedsRestart + "its source changes"), want: true},
 		{name: "another loss", got: NeedsRestart("its open windows")},
-		{name: "a week's records", got: IsAboutRecords(remark.ThisWeek + "3 records were late"), want: true},
-		{name: "recent records", got: IsAboutRecords(remark.Lately + "3 records were late"), want: true},
-		{name: "a note", got: IsAboutRecords(remark.Note + remark.ThisWeek + "3 records were late")},
 	} {
 		if c.got != c.want {
 			t.Errorf("%s: got %t, want %t", c.name, c.got, c.want)

@@ -59,6 +59,7 @@ func actionKinds() []actionKind {
 		{"repair", 4, repair{}},
 		{"remedy", 3, remedy{}},
 		{"accept", 3, accept{}},
+		{"dismiss", 2, dismiss{}},
 		{"import", 5, importReadings{}},
 		{"undo", 2, undoImport{}},
 		{"void", 4, voidReadings{}},

@@ -54,6 +54,11 @@ func (l *life) checkQuiet() {
 		}
 	}
 
+	problems := l.listProblems()
+	for _, p := range slices.Concat(problems.Problems, problems.Dismissed) {
+		complain(p.Subject, "problems", p.Code+": "+p.Message)
+	}
+
 	var status struct {
 		Health struct {
 			Components []struct{ Name, State, Cause string }

@@ -15,7 +15,7 @@ import (
 	"github.com/gemello/gemello/persistence/history"
 )
 
-// printHistory prints the state of the history, with a line for each source and each problem.
+// printHistory prints the state of the history, with a line for each source.
 func (s *nodeSummary) printHistory(b *strings.Builder) {
 	h := s.History
 	switch {
@@ -42,16 +42,6 @@ func (s *nodeSummary) printHistory(b *strings.Builder) {
 			plural.Count(r.Topics, "result topic"), plural.Count(r.Rows, "row"), disk.Size(r.Bytes))
 	}
 	printLargestSource(b, h)
-	for _, p := range h.Problems {
-		text := p.Message
-		if p.Source != "" {
-			text = p.Source + ": " + text
-		}
-		if p.Detail != "" {
-			text += ": " + p.Detail
-		}
-		fmt.Fprintf(b, "  %s\n    what to do: %s\n", config.OneLine(text), config.OneLine(p.Next))
-	}
 }
 
 // printLargestSource says who fills a history that is at least half full.

@@ -29,8 +29,6 @@ func TestStatusPrintsTheHistory(t *testing.T) {
 		},
 		`history: size unknown
   t: kept for 365d, state unknown
-  t: the history is waiting: no route to host
-    what to do: repair the network
 `: {
 			Enabled: true, Sources: []statusapi.Source{{Source: "t", Keep: "365d", Unknown: true}},
 			Problems: []statusapi.Problem{{Source: "t", Message: "the history is waiting", Detail: "no route to host", Next: "repair the network"}},

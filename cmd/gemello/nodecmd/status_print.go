@@ -19,19 +19,19 @@ import (
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/cmd/gemello/alarmcmd"
 	"github.com/gemello/gemello/cmd/gemello/cli"
-	"github.com/gemello/gemello/cmd/hubtext"
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/features/alarms/alarmapi"
 	"github.com/gemello/gemello/features/backups/backupapi"
 	"github.com/gemello/gemello/features/delivery/sinkapi"
 	"github.com/gemello/gemello/features/history/statusapi"
+	"github.com/gemello/gemello/features/problems/problemapi"
 	"github.com/gemello/gemello/hub/config"
 )
 
 func NewStatusCmd(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:         "status",
-		Short:       "Show a node's health, listeners, devices, pipelines, sinks, history and backups",
+		Short:       "Show a node's health, listeners, devices, pipelines, sinks, history, backups and problems",
 		Args:        cobra.NoArgs,
 		Example:     "gemello status\ngemello status --data /var/lib/gemello",
 		Annotations: cli.ReadOnly(),
@@ -70,6 +70,9 @@ func summary(ctx context.Context, c *cli.AdminClient) (*nodeSummary, error) {
 	if err := health(ctx, c, &s.Health); err != nil {
 		return nil, err
 	}
+	if err := readProblems(ctx, c, &s.List); err != nil {
+		s.List = problemapi.List{Problems: []problemapi.Entry{}, Dismissed: []problemapi.Entry{}, Unchecked: map[string]string{"problems": err.Error()}}
+	}
 	if c.Run != nil {
 		s.Kafka = c.Run.Kafka
 	}
@@ -106,6 +109,7 @@ func summary(ctx context.Context, c *cli.AdminClient) (*nodeSummary, error) {
 // nodeSummary is what the admin interface reports about a node in several responses.
 type nodeSummary struct {
 	api.Status
+	problemapi.List
 	Pipelines []pipelineapi.Pipeline `json:"pipelines"`
 	Sinks     []sinkapi.Status       `json:"sinks,omitempty"`
 	History   *statusapi.Status      `json:"history,omitempty"`
@@ -160,8 +164,10 @@ func (s *nodeSummary) print(w io.Writer, now time.Time) error {
 	s.printHistory(&b)
 	s.printBackups(&b)
 	s.printBridges(&b)
-	s.printProblems(&b)
-	_, err := io.WriteString(w, b.String())
+	s.printNotes(&b)
+
+	columns := cli.TerminalWidth(w)
+	_, err := io.WriteString(w, cli.Wrap(b.String(), columns, "    ")+"\n"+formatProblems(&s.List, problemView{columns: columns}))
 	return err
 }
 
@@ -232,46 +238,23 @@ func (s *nodeSummary) printPipelines(b *strings.Builder) {
 		}
 	}
 	b.WriteByte('\n')
-	for i := range s.Pipelines {
-		if p := &s.Pipelines[i]; p.Cause != "" {
-			fmt.Fprintf(b, "  %s is %s: %s\n", p.Name, p.State, config.OneLine(p.Cause))
-		} else if at := slices.IndexFunc(p.Remarks, hubtext.IsAboutRecords); at >= 0 {
-			fmt.Fprintf(b, "  %s: %s\n", p.Name, config.OneLine(p.Remarks[at]))
-		}
-	}
 	s.printOlderRules(b)
 }
 
-// printProblems prints the components that are not available. Without the log every core waits
-// for it, and a line for each would bury the cause.
-func (s *nodeSummary) printProblems(b *strings.Builder) {
-	noLog := slices.ContainsFunc(s.Health.Components, func(c api.Component) bool { return c.Name == "log" && c.State == api.Unavailable })
+// printNotes prints what an available component has to say. None of that is a problem yet.
+func (s *nodeSummary) printNotes(b *strings.Builder) {
 	for _, c := range s.Health.Components {
-		core := strings.HasPrefix(c.Name, "devices ") || strings.HasPrefix(c.Name, "pipelines ")
-		// A cluster without shared file storage is healthy until a client tries to upload.
-		uploads := c.Name == "uploads"
-		filled := c.Name == "mqtt broker" && c.Cause != "" // the cause names who fills the broker's log
-		widened := c.Name == "partition count"
-		if c.State == api.Available && !filled && !uploads && !widened || core && noLog || c.Name == "history" && s.History != nil {
+		if c.State != api.Available || c.Cause == "" {
 			continue
 		}
-		verb := "is"
-		if c.Name == "partitions" || uploads {
-			verb = "are"
+
+		cause := config.OneLine(c.Cause)
+		switch c.Name {
+		case "uploads": // a cluster without shared file storage is healthy until a client tries to upload
+			fmt.Fprintf(b, "uploads are off: %s\n", cause)
+		case "mqtt broker", "partition count":
+			fmt.Fprintf(b, "%s: %s\n", c.Name, cause)
 		}
-		state := string(c.State)
-		if isListenerOff(c) || uploads {
-			state = "off"
-		} else if widened {
-			state = "unchanged"
-		}
-		fmt.Fprintf(b, "%s %s %s", c.Name, verb, state)
-		for _, part := range []struct{ before, text string }{{": ", c.Cause}, {"\n  impact: ", c.Impact}, {"\n  what to do: ", c.Next}} {
-			if part.text != "" {
-				b.WriteString(part.before + config.OneLine(part.text))
-			}
-		}
-		b.WriteByte('\n')
 	}
 }
 
@@ -281,11 +264,11 @@ func (s *nodeSummary) printAlarms(b *strings.Builder) {
 	if a == nil {
 		return
 	}
-	if len(a.Blind) > 0 {
-		fmt.Fprintf(b, "blind alarm rules, which get no usable values: %s; run gemello alarm rules\n", strings.Join(a.Blind, ", "))
-	}
+
+	// The list of problems has the cause, unless the user may not see it or the alarms did not answer.
+	isListed := slices.ContainsFunc(s.Problems, func(e problemapi.Entry) bool { return e.Subject == "alarms" })
 	if a.Active+a.Flapping == 0 {
-		if a.Problem != "" {
+		if a.Problem != "" && !isListed {
 			fmt.Fprintf(b, "alarms: %s\n", config.OneLine(a.Problem))
 		}
 		return
@@ -303,8 +286,7 @@ func (s *nodeSummary) printAlarms(b *strings.Builder) {
 	count(a.Muted, "muted")
 	count(a.Flapping, "flapping")
 	b.WriteString("; run gemello alarm list\n")
-	// Only the node that runs the rules has their problem in its health report.
-	if a.Problem != "" && !slices.ContainsFunc(s.Health.Components, func(c api.Component) bool { return c.Name == "alarms" }) {
+	if a.Problem != "" && !isListed {
 		fmt.Fprintf(b, "  %s\n", config.OneLine(a.Problem))
 	}
 }

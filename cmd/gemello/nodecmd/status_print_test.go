@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/pipelineapi"
+	"github.com/gemello/gemello/features/problems/causes"
 )
 
 func TestStatusIsCalmAboutAMissingListenerOnly(t *testing.T) {
@@ -14,13 +15,14 @@ func TestStatusIsCalmAboutAMissingListenerOnly(t *testing.T) {
 	printed := func(components ...api.Component) string {
 		var b strings.Builder
 		s := &nodeSummary{Health: nodeHealth{Status: api.Degraded, Components: components}}
+		s.Problems = (&causes.Facts{Nodes: []causes.NodeHealth{causes.HealthOf("", components)}}).Problems()
 		if err := s.print(&b, time.Time{}); err != nil {
 			t.Fatal(err)
 		}
 		return b.String()
 	}
 	got := printed(api.Component{Name: "log", State: api.Available}, https)
-	if !strings.HasPrefix(got, "running without https: ") || !strings.HasSuffix(got, "https is off: no permission\n  impact: no HTTPS\n  what to do: allow the port\n") {
+	if !strings.HasPrefix(got, "running without https: ") || !strings.Contains(got, "minor  https: The listener is off: no permission.\n          what to do: Allow the port.\n") {
 		t.Errorf("without HTTPS:\n%s", got)
 	}
 	if got := printed(https, api.Component{Name: "clock", State: api.Degraded}); !strings.HasPrefix(got, "degraded: ") {
@@ -32,7 +34,7 @@ func TestStatusSaysWhyAHealthyClusterRejectsUploads(t *testing.T) {
 	var s nodeSummary
 	s.Health.Components = []api.Component{{Name: "uploads", State: api.Available, Cause: "files.dir is not set"}}
 	var out strings.Builder
-	if s.printProblems(&out); out.String() != "uploads are off: files.dir is not set\n" {
+	if s.printNotes(&out); out.String() != "uploads are off: files.dir is not set\n" {
 		t.Errorf("status prints %q", &out)
 	}
 }

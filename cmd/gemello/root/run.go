@@ -58,7 +58,8 @@ func sections() []section {
 		{"Alarms", list{alarmcmd.NewAlarmCmd}},
 		{"The hub as a folder", list{foldercmd.NewExportCmd, foldercmd.NewCheckCmd, foldercmd.NewDiffCmd, foldercmd.NewApplyCmd}},
 		{"Operations", list{
-			servecmd.NewServeCmd, nodecmd.NewStatusCmd, accesscmd.NewConsoleCmd, accesscmd.NewLoginCmd, accesscmd.NewLogoutCmd,
+			servecmd.NewServeCmd, nodecmd.NewStatusCmd, nodecmd.NewProblemsCmd,
+			accesscmd.NewConsoleCmd, accesscmd.NewLoginCmd, accesscmd.NewLogoutCmd,
 			nodecmd.NewMetricsCmd, nodecmd.NewPoolsCmd, nodecmd.NewClusterCmd, nodecmd.NewNodeCmd, servecmd.NewLogCmd,
 			backupcmd.NewBackupCmd, backupcmd.NewRestoreCmd, accesscmd.NewUserCmd, accesscmd.NewPolicyCmd,
 			accesscmd.NewIPFilterCmd, accesscmd.NewAuditCmd,

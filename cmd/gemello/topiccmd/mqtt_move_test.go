@@ -84,7 +84,7 @@ func TestTheHubTakesMosquittosPlace(t *testing.T) {
 	before.Acked(1)
 
 	n := cmdtest.StartNode(t, t.TempDir(), "--mqtt.broker", "--mqtt.wrap_values", "--mqtt.passwords_without_tls", "--listeners.mqtt", address, "--listeners.await_mqtt")
-	n.AwaitStatus(t, "another program still has port")
+	n.AwaitStatus(t, "Another program still has port")
 	n.Expect(t, cli.ExitDone, "", "mqtt logins import "+passwords, "login DVES_USER: created", "!warning")
 	n.Expect(t, cli.ExitDone, "", "mqtt sensors preset tasmota shelly zigbee2mqtt --via login/*", "tasmota: created", "!warning")
 	n.Expect(t, cli.ExitFailed, "wrong\n", "mqtt copy mqtt://"+address+" --user DVES_USER --password-file -", "rejected the connection")

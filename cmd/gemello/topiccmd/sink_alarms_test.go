@@ -95,7 +95,7 @@ func TestAConfiguredAlarmSinkWaitsForTheAlarmTopic(t *testing.T) {
 	n.Must(t, "topic", "create", "alarm-events")
 	n.Stop()
 	n = cmdtest.StartNode(t, n.Data, "--routing.private_webhooks", "--config", file)
-	n.AwaitStatus(t, "sink ops is degraded: .*gemello alarm topic NAME")
+	n.AwaitStatus(t, "sink ops: .*\n.*gemello alarm topic NAME")
 	n.Must(t, "alarm", "topic", "incidents")
 	cmdtest.Poll(t, "the sink", func() bool { return strings.Contains(n.Must(t, "sink", "list"), "ops") })
 	n.AwaitSink(t, "ops", "running on the topic of alarm events", func(s sinkapi.Status) bool {

@@ -213,7 +213,7 @@ func testSinkSecrets(t *testing.T, n *cmdtest.Node) {
 	mu.Unlock()
 	topic.Write(t, 3, 0)
 	n.AwaitSink(t, "pager", "the failure", hasLag(sinkapi.Retrying, 3))
-	n.AwaitStatus(t, `sink pager is degraded: .*503`)
+	n.AwaitStatus(t, `sink pager: .*503`)
 	shown := n.Must(t, "sink", "list") + n.Must(t, "sink", "list", "--json") + n.Must(t, "sink", "show", "pager") + n.Must(t, "status", "--json") + n.Must(t, "audit")
 	code, stdout, stderr := n.Run(t, "Bearer second-SECRET", apply...)
 	if shown += stdout + stderr; code != cli.ExitDone || strings.Contains(shown, "SECRET") || strings.Contains(shown, "whsec_") {
@@ -233,10 +233,10 @@ func testSinkRetention(t *testing.T, n *cmdtest.Node) {
 	n.AwaitSink(t, "slow", "the pause", hasLag(sinkapi.Paused, 0))
 	topic.Write(t, 4, 5*24*time.Hour)
 	topic.Write(t, 2, 0)
-	n.AwaitStatus(t, `sink slow is degraded: the oldest undelivered record is 5d.* after about 7d`)
+	n.AwaitStatus(t, `^degraded(?s:.*)sink slow: The oldest undelivered record is 5d.* after about 7d`)
 
 	topic.DeleteBefore(t, 4)
-	n.AwaitStatus(t, `sink slow is degraded: retention deleted up to 4 records`)
+	n.AwaitStatus(t, `^degraded(?s:.*)sink slow: Retention deleted up to 4 records`)
 	n.Must(t, "sink", "resume", "slow")
 	awaitRows(t, folderText(n.Data, "archive", "slow"), 4, 6)
 	n.AwaitSink(t, "slow", "the loss after the pause", func(s sinkapi.Status) bool { return s.Lost == 4 })
