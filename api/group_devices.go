@@ -77,8 +77,7 @@ func (a *Admin) replyTwin(ctx context.Context, c *rest.Call, d device.Document) 
 	return replyTwin(c, d)
 }
 
-// queriesOf returns the queries that answer the user of a call, or nil if the node serves none.
-// QueriesOf returns the device queries of a caller, which find only the devices of the caller's group.
+// QueriesOf returns the queries that answer the user of a call, or nil if the node serves none.
 func (a *Admin) QueriesOf(c *rest.Call) Queries {
 	if c.Group == nil || a.o.Queries == nil {
 		return a.o.Queries

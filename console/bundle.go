@@ -32,7 +32,7 @@ var onDemand = []string{
 	"screens/metrics.js", "screens/pools.js", "screens/pipelines.js", "screens/nodes.js", "screens/dead-letters.js",
 	"screens/provisioning.js", "screens/routes.js", "screens/sinks.js", "screens/sql.js",
 	"screens/types.js", "screens/updates.js", "screens/updates-offer.js", "screens/users.js", "screens/webhooks.js",
-	"screens/certificates.js", "screens/certificates-device.js", "screens/device-controls.js", "screens/device-reread.js", "screens/overview-stale.js",
+	"screens/certificates.js", "screens/certificates-device.js", "screens/device-controls.js", "screens/device-reread.js",
 	"screens/dashboards.js", "screens/dashboard.js", "screens/dashboard-add.js", "screens/builder.js",
 	"screens/dashboard-map.js", "screens/dashboard-control.js", "screens/dashboard-csv.js", "screens/builder-panel.js", "screens/builder-settings.js", "screens/results.js",
 	"screens/resource-edit.js", "screens/resource-links.js", "screens/topics.js",

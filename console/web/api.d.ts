@@ -145,7 +145,7 @@ export type SqlTable = components["schemas"]["SqlTable"];
 export type SqlPeriod = components["schemas"]["SqlPeriod"];
 export type SqlSummary = components["schemas"]["SqlSummary"];
 export type ExportStatus = components["schemas"]["ExportStatus"];
-export type PipelineProblem = components["schemas"]["PipelineProblem"];
+export type Problem = components["schemas"]["Problem"];
 export type PipelineInput = components["schemas"]["PipelineInput"];
 export type Trial = components["schemas"]["Trial"];
 export type Refusal = components["schemas"]["Refusal"];
@@ -162,6 +162,8 @@ export type PipelineStage = components["schemas"]["PipelineStage"];
 export type PoolList = components["schemas"]["PoolList"];
 export type Pool = components["schemas"]["Pool"];
 export type PoolHolder = components["schemas"]["PoolHolder"];
+export type ProblemList = components["schemas"]["ProblemList"];
+export type ListedProblem = components["schemas"]["ListedProblem"];
 export type Provisioning = components["schemas"]["Provisioning"];
 export type Enrollment = components["schemas"]["Enrollment"];
 export type EnrollmentGroup = components["schemas"]["EnrollmentGroup"];
@@ -464,6 +466,8 @@ export interface components {
             skipped: number;
             /** @description Why the rule does not work, why one of its sinks does not deliver, or why the rule has last skipped a message. */
             problem?: string;
+            /** @description The causes behind `problem` that are the rule's own. */
+            problems?: components["schemas"]["Problem"][];
             coverage?: components["schemas"]["AlarmCoverage"];
             /** @description The fields of messages that the conditions read. The list of rules omits them. */
             fields?: components["schemas"]["AlarmField"][];
@@ -2763,7 +2767,7 @@ export interface components {
             /** @description With `error`: the `code` that an error response would have. */
             errorCode?: string;
         };
-        PipelineProblem: {
+        Problem: {
             /** @description The kind of cause, such as `lateRecords` or `outdatedRows`. It never changes. */
             code: string;
             subject: string;
@@ -2975,7 +2979,7 @@ export interface components {
             /** @description Warnings about the query, its input records and any skipped records. A remark that begins with `note: ` needs no attention. */
             remarks?: string[];
             /** @description Each cause that needs attention, the worst first. */
-            problems?: components["schemas"]["PipelineProblem"][];
+            problems?: components["schemas"]["Problem"][];
             /** @description Only in the response to PUT: the warnings among `remarks`, with their positions. */
             warningDetails?: components["schemas"]["PipelineWarning"][];
             repairs?: components["schemas"]["RepairStatus"];
@@ -3247,6 +3251,41 @@ export interface components {
             kind: "admin" | "user" | "device" | "address";
             name: string;
             used: number;
+        };
+        ProblemList: {
+            problems: components["schemas"]["ListedProblem"][];
+            dismissed: components["schemas"]["ListedProblem"][];
+            /** @description The parts of the hub that did not answer, with the reasons. The list may lack their problems. */
+            unchecked?: {
+                [key: string]: string;
+            };
+        };
+        ListedProblem: {
+            /** @description Follows from `code` and `subject`. */
+            id: string;
+            /** @description The kind of cause. It never changes. */
+            code: string;
+            /** @description What has the problem, such as `pipeline daily`. */
+            subject: string;
+            /** @enum {string} */
+            severity: "critical" | "major" | "minor";
+            message: string;
+            action: string;
+            details?: string[];
+            /** @description The number of devices, partitions, nodes or windows that have the problem. */
+            affected?: number;
+            /** @description The number of records or attempts that have failed. */
+            events?: number;
+            /** @description Up to 100 of the devices that have the problem. */
+            devices?: string[];
+            /** @description The nodes that report the problem, unless all nodes do. */
+            nodes?: string[];
+            dismissal?: {
+                /** @description Limited users do not get it. */
+                by?: string;
+                /** Format: date-time */
+                at: string;
+            };
         };
         Provisioning: {
             idScope: string;
@@ -3522,7 +3561,7 @@ export interface components {
             /** @description The input that was not used as it was sent. */
             warnings?: string[];
             /** @description The warnings that need attention, as problems. */
-            findings?: components["schemas"]["PipelineProblem"][];
+            findings?: components["schemas"]["Problem"][];
             /**
              * Format: date-time
              * @description The end of the first window that was still open. The hub repairs the open windows when they close, except after a dry run.
@@ -3605,7 +3644,7 @@ export interface components {
             /** @description The input that was not used as it was sent. */
             warnings?: string[];
             /** @description The warnings that need attention, as problems. */
-            findings?: components["schemas"]["PipelineProblem"][];
+            findings?: components["schemas"]["Problem"][];
             /** @description Up to five devices that keep sending late readings. */
             devices?: string[];
             /** @description The last ten requests, the oldest first. */

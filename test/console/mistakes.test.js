@@ -65,26 +65,6 @@ test('the query editor offers twin fields, and time fields take relative times',
   await until(() => Math.round((time('to') - time('from')) / 3600_000) === 22, 'the new range');
 });
 
-test('a rejected client without an ID stops being a problem after ten minutes', async (t) => {
-  const page = await visit('#/devices', {}, await own(t));
-  const ago = (minutes) => new Date(Date.now() - minutes * 60_000).toISOString();
-  const rejection = { listener: 'mqtts', address: '127.0.0.1:1', reason: 'unknown CA', count: 1 };
-  let refusals = [];
-  await page.route('**/api/v1/refusals?*', (route) => route.fulfill({ json: { refusals } }));
-  await page.route('**/api/v1/statistics*', (route) =>
-    route.fulfill({ json: { devices: 1, connected: 1 } }),
-  );
-  await go(page, '#/overview');
-  for (const [minutes, name] of [
-    [5, '2 problems need attention'],
-    [11, '1 problem needs attention'],
-  ]) {
-    refusals = ['', 'd1'].map((device) => ({ ...rejection, device, time: ago(minutes) }));
-    await page.reload();
-    await page.getByRole('heading', { name }).waitFor();
-  }
-});
-
 test('a window that waits for late records is not called delayed', async (t) => {
   const n = await own(t);
   await n.call('PUT', 'devices/d1', {});

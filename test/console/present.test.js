@@ -139,10 +139,10 @@ test('a broken probe shows on the list, the map and the overview, until it recov
   for (const name of ['Number', 'Average']) equal(await greens(region(board, name)), 0);
   await inspect(board, 'dashboard');
 
-  const missing = region(page, 'Missing values');
-  await shows(missing, /Fish f1\s+Unfit readings of temperature since .* \(rule thawing\)/);
+  const missing = region(page, 'Problems');
+  await shows(missing, /1 problem needs[^]*The newest readings of device f1 are unfit\./);
+  match(await missing.textContent(), /f1: temperature since .* \(rule thawing\)/);
   equal(await page.locator('.calm').count(), 0);
-  await shows(region(page, 'Health'), /1 device is sending unfit readings/);
   await inspect(page, 'overview');
   await missing.getByRole('link', { name: 'Fish' }).click();
   await shows(region(page, 'Latest values'), /-20 °C\s+Unfit, \d+ \w+ old/);
@@ -153,11 +153,18 @@ test('a broken probe shows on the list, the map and the overview, until it recov
   await shows(region(page, 'Rules'), /0 of 3 devices\s+(.* f\d Unfit readings .*\s+){2}.*blind/);
   await inspect(page, 'rules');
   await go(page, '#/overview');
-  for (const place of [region(page, 'Health'), region(board, 'Alarms')])
-    await shows(place, /Rule thawing is blind/);
-  await shows(missing, /Fish[^]*Ice cream/);
-  doesNotMatch(await missing.innerText(), /blind/);
+  await shows(region(board, 'Alarms'), /Rule thawing is blind/);
+  await shows(missing, /1 problem needs[^]*so rule thawing is blind[^]*Fish[^]*Ice cream/);
   await inspect(page, 'overview-blind');
+
+  await missing.getByRole('button', { name: 'Dismiss' }).click();
+  await shows(missing, /No problems found\s+1 dismissed problem/);
+  equal(await page.locator('.calm').count(), 0);
+  await shows(region(board, 'Alarms'), /Rule thawing is blind/);
+  await missing.getByText('1 dismissed problem').click();
+  await inspect(page, 'overview-dismissed');
+  await missing.getByRole('button', { name: 'Restore' }).click();
+  await shows(missing, /1 problem needs/);
 
   await fish.send({ temperature: -20 });
   await ice.send({ temperature: -20 });
@@ -189,11 +196,10 @@ test('a value turns stale on an open page, without a message', async (t) => {
   await inspect(wall, 'stale-wall');
 
   await go(query, '#/overview');
-  await shows(region(query, 'Missing values'), /1 device\s+Stale value of temperature/);
-  await shows(region(query, 'Health'), /1 latest value is stale/);
+  await shows(region(query, 'Problems'), /The values of device f1 are stale/);
   equal(await query.locator('.calm').count(), 0);
-  await region(query, 'Missing values').getByRole('link').click();
-  await shows(rowOf(query, 'f1'), /Stale, /);
+  await region(query, 'Problems').getByRole('link', { name: 'Fish' }).click();
+  await shows(region(query, 'Latest values'), /Stale, /);
 
   // At one place, the device with an unfit value stands for the group.
   await ice.send({ temperature: -127 });

@@ -19,7 +19,7 @@ after(async () => {
 
 /** Overview, with what needs a look. Each click counts as a step. */
 async function overview() {
-  const page = await visit('#/overview'), health = page.getByRole('region', { name: 'Health' });
+  const page = await visit('#/overview'), health = page.getByRole('region', { name: 'Problems' });
   let steps = 0;
   return {
     page, health, main: page.locator('main'),
@@ -31,8 +31,8 @@ async function overview() {
 }
 
 test('which devices lag behind their desired state', async () => {
-  const { page, health, click } = await overview();
-  await click(health.getByRole('listitem').getByRole('link', { name: 'View out-of-sync devices' }));
+  const { page, main, click } = await overview();
+  await click(main.getByRole('link', { name: /^Out of sync/ }));
   const row = page.getByRole('row').filter({ hasText: lags });
   await row.waitFor();
   await eventually(async () => match(await row.textContent() ?? '', /interval/));
@@ -59,39 +59,26 @@ test('which records came late, and by how much', async () => {
   match(await row.textContent() ?? '', /1 min 3\d s/);
 });
 
-test('a pipeline that repairs its late records hides no pipeline that puts them aside', async () => {
-  const { page, health } = await overview();
-  const counts = { hourly: 900, temperature: 800, 'temperature-by-site': 800, [byTime]: 700 };
-  const series = Object.entries(counts).map(([pipeline, n]) => ({
-    labels: { pipeline },
-    values: [n],
-  }));
-  await page.route('**/api/v1/metrics?name=late*', (route) =>
-    route.fulfill({ json: { step: '1s', series } }),
-  );
-
-  await page.reload();
-  await health.getByText(`Pipeline ${byTime} received 700 late records`).waitFor();
-});
-
 test('why a device can’t connect', async () => {
   const { page, health, click } = await overview();
-  await click(health.getByRole('listitem').filter({ hasText: wrongKey }).getByRole('link', { name: 'View device' }));
+  await click(health.getByRole('link', { name: wrongKey }));
   await page.getByText('The hub rejected this device').waitFor();
   await page.getByText(/not signed with the primary or the secondary key.*compare the device's key/).first().waitFor();
 });
 
-test('a link keeps its target when another finding appears above it', async () => {
+test('a link keeps its target when another problem appears above it', async () => {
   const { page, health } = await overview();
-  const link = health.getByRole('listitem').filter({ hasText: wrongKey }).getByRole('link');
+  const link = health.getByRole('link', { name: wrongKey });
   await link.focus();
 
   const newcomer = own('newcomer');
-  await page.route('**/api/v1/refusals?*', async (route) => {
-    const { refusals } = await (await route.fetch()).json();
-    await route.fulfill({ json: { refusals: [{ ...refusals[0], device: newcomer }, ...refusals] } });
+  await page.route('**/api/v1/problems', async (route) => {
+    const list = await (await route.fetch()).json();
+    for (const p of list.problems) p.devices?.unshift(newcomer);
+    list.problems.unshift({ ...list.problems[0], id: newcomer, devices: [] });
+    await route.fulfill({ json: list });
   });
-  await health.getByText(`The hub rejected device ${newcomer}`).waitFor();
+  await health.getByRole('link', { name: newcomer }).first().waitFor();
 
   await page.keyboard.press('Enter');
   await page.waitForURL(/#\/devices\//);

@@ -177,34 +177,6 @@ test('the rule form remembers several fields, creates a sink, and keeps every op
     await shows(region(page, 'State'), told);
 });
 
-test('the overview reports silent devices and failed notifications', async () => {
-  const page = await visit('#/nowhere');
-  const sink = { state: 'retrying', cause: 'the mail server is down', deadLetters: 0, lost: 0 };
-  const sinks = ['ops', 'archive'].map((name) => ({ ...sink, name }));
-  const rules = [{ name: 'quiet', silent: '10m', active: 2 }];
-  await page.route('**/api/v1/sinks', (route) => route.fulfill({ json: { sinks } }));
-  await page.route('**/api/v1/alarm-rules', (route) =>
-    route.fulfill({ json: { rules, sinks: ['ops'] } }),
-  );
-  // A day later, every device that has ever been active counts as silent.
-  await page.route('**/api/v1/query', (route) =>
-    route.continue({
-      postData: route
-        .request()
-        .postData()
-        .replace(/< '\d{4}/, "< '2999"),
-    }),
-  );
-  await go(page, '#/overview');
-  await shows(
-    region(page, 'Failed notifications'),
-    /^[^]{0,24}Sink ops\s+The mail server is down\.$/,
-  );
-  await shows(region(page, 'Silent devices'), /2 devices\s+No message for 10m[^]*Last active \d/);
-  equal(await page.locator('.calm, header .delay a').count(), 0);
-  await accessible(page);
-});
-
 test('a watermark is a problem only if the tolerances do not explain its delay', async () => {
   const names = await inPage(async (load) => {
     const { delayed, hub } = await load('frame/hub.js');

@@ -11,8 +11,8 @@ test('the overview counts the whole cluster, and keeps a dead node visible', asy
   await until(async () => (await a.call('GET', 'status')).members?.length === 3, 'three members');
   await until(() => a.call('PUT', 'devices/d1', {}).catch(() => null), 'the device');
   const page = await visit('#/overview', {}, a);
-  const health = page.getByRole('region', { name: 'Health' });
-  await health.getByText('All 3 nodes are online.').waitFor();
+  const health = page.getByRole('region', { name: 'Problems' });
+  await page.getByRole('region', { name: 'Nodes' }).getByText('Online').nth(2).waitFor();
 
   // The device sends to node b only, while the page is connected to node a.
   const device = await connectDevice(b, 'd1');
@@ -28,7 +28,7 @@ test('the overview counts the whole cluster, and keeps a dead node visible', asy
   const nodes = page.getByRole('region', { name: 'Nodes' }).getByRole('listitem');
   const check = async () => {
     await nodes.filter({ hasText: dead }).getByText('Offline').waitFor();
-    await health.getByText(`Node ${dead} is unavailable.`).waitFor();
+    await health.getByRole('link', { name: `Node ${dead}` }).waitFor();
     await eventually(async () =>
       match((await health.getByRole('heading').textContent()) ?? '', /needs? attention/),
     );
@@ -41,24 +41,26 @@ test('the overview counts the whole cluster, and keeps a dead node visible', asy
   await rejects(connectDevice(b, 'd1', 'AAAA'), /rejected/);
   await page.reload();
   await check();
-  await health.getByText('The hub rejected device d1.').waitFor();
+  await health.getByText('The hub rejected device d1:').waitFor();
 
   await a.end('SIGKILL');
   await health.getByText('The hub’s current state is unknown.').waitFor();
 }, 300_000);
 
-test('the overview reports offline devices and describes an idle pipeline correctly', async (t) => {
+test('the overview counts offline devices and describes an idle pipeline correctly', async (t) => {
   const n = await own(t);
   for (const id of ['d1', 'd2', 'd3']) await n.call('PUT', `devices/${id}`, {});
   await n.call('PUT', 'pipelines/idle', {
     query: 'SELECT COUNT(*) AS n INTO [idle] FROM devices GROUP BY TumblingWindow(second, 5)',
   });
   const page = await visit('#/overview', {}, n);
-  const health = page.getByRole('region', { name: 'Health' });
-  await health.getByText('All 3 devices are offline.').waitFor();
-  await health.getByRole('heading', { name: '1 problem needs attention' }).waitFor();
+  const health = page.getByRole('region', { name: 'Problems' });
+  const fleet = page.getByRole('region', { name: 'Fleet' });
+  await fleet.getByRole('link', { name: 'Offline 3' }).waitFor();
+  // Devices that sleep between their messages are offline too.
+  await health.getByRole('heading', { name: 'No problems found' }).waitFor();
   await connectDevice(n, 'd1');
-  await health.getByText('2 of 3 devices are offline.').waitFor();
+  await fleet.getByRole('link', { name: 'Offline 2' }).waitFor();
   await go(page, '#/pipelines');
   await page.getByText('No window is open.').waitFor();
   doesNotMatch(await page.locator('.windows').innerText(), /no windows/);

@@ -13,26 +13,20 @@ export const hub = new Shared(/** @type {import('../api').StatusEvent} */ ({}));
 /** Why the node can't say it at present, '' when it can. @type {Shared<string>} */
 export const silent = new Shared('');
 
-/** The members that the node could not provide in its last attempt, with the reasons. @type {Shared<Record<string, string>>} */
-export const unavailable = new Shared(/** @type {Record<string, string>} */ ({}));
-
 /** @param {AbortSignal} signal */
 export function followHub(signal) {
   follow('hub', { status: true }, (data) => {
     silent.set(data.error?.message ?? '');
     if (data.error) return;
     /** @type {Record<string, any>} */
-    const next = { ...hub.value }, reasons = { ...unavailable.value };
+    const next = { ...hub.value };
     for (const [member, value] of Object.entries(data)) {
       // An error takes the place of a member, for example while the partitions of a dead node move.
       // Screens keep the last names and states, but outdated device counts would mislead.
-      if (value?.error) reasons[member] = value.error.message;
-      else delete reasons[member];
       if (!value?.error) next[member] = value;
       else if (member === 'statistics') delete next[member];
     }
     if (next.status && user.admin) address(next.status);
-    unavailable.set(reasons);
     hub.set(next);
   }, signal);
 }

@@ -9,7 +9,7 @@ export const ATTESTATION = { symmetricKey: 'Symmetric key', x509: 'X.509 certifi
 
 /**
  * Returns the registration ID of a refused attempt to register, or undefined for any other refusal.
- * @param {import('../api').RefusedSignIn} refusal
+ * @param {{ device: string }} refusal
  */
 export const registrationIdOf = (refusal) => /^registrations\/(.*)/s.exec(refusal.device)?.[1];
 

@@ -9,13 +9,14 @@ import { may } from '../base/rights.js';
 import { Shared } from '../base/state.js';
 import { hub } from '../frame/hub.js';
 import { ask } from './jobs-make.js';
+import { lag } from './overview-lag.js';
 import { repeat } from './shared-repeat.js';
 
 const DAY = 86_400_000;
 const UNCONNECTED = "connectionState = 'Disconnected' AND status = 'enabled'";
 
 /** The enabled sensors that only a gateway speaks for. They need no connection, so they are not offline. */
-export const unconnectedSensors = new Shared(/** @type {number} */ (0));
+const unconnectedSensors = new Shared(/** @type {number} */ (0));
 
 /** @param {AbortSignal} signal */
 async function countSensors(signal) {
@@ -30,7 +31,7 @@ async function countSensors(signal) {
 }
 
 /** Whether a query that reads every device is too costly to repeat while the overview stays open. */
-export const isLargeFleet = () => (hub.value.statistics?.devices ?? 0) > 10_000;
+const isLargeFleet = () => (hub.value.statistics?.devices ?? 0) > 10_000;
 
 const activeCondition = () =>
   `lastActivityTime >= '${iso(Math.floor((now() - DAY) / 60_000) * 60_000)}'`;
@@ -73,6 +74,18 @@ export function fleet(signal, changed) {
     60_000,
   );
 
+  /** @type {Awaited<ReturnType<typeof lag>> | undefined} */
+  let outOfSync;
+  repeat(
+    signal,
+    async () => (isLargeFleet() && outOfSync) || lag(signal),
+    ({ value }) => {
+      outOfSync = value;
+      changed();
+    },
+    30_000,
+  );
+
   return () => {
     const { devices = NaN, connected = NaN, disabled = NaN } = hub.value.statistics ?? {};
     const sensors = unconnectedSensors.value;
@@ -106,6 +119,7 @@ export function fleet(signal, changed) {
           'ul',
           {},
           states.map(([tone, word, n, where]) => row(badge(n ? tone : 'off', word), n, where)),
+          outOfSync?.devices ? row('Out of sync', outOfSync.devices, outOfSync.where) : null,
           row('Active in the last 24 hours', active, activeCondition()),
         ),
       ),

@@ -1,5 +1,5 @@
 // The first screen. It leads with what needs attention, followed by the fleet and its traffic. Users who
-// see the whole hub also get its health, and admins get help with connecting a first device.
+// see the whole hub also get its nodes and backups, and admins get help with connecting a first device.
 
 import { current } from '../base/address.js';
 import { follow } from '../base/live.js';
@@ -11,11 +11,11 @@ import { alarmSummary } from '../frame/alarms.js';
 import { hub } from '../frame/hub.js';
 import { runsHub } from '../frame/places.js';
 import { attention } from './overview-attention.js';
+import { backups } from './overview-backups.js';
 import { bridges } from './overview-bridges.js';
 import { connect } from './overview-connect.js';
 import { dashboardLinks } from './overview-dashboards.js';
 import { fleet } from './overview-fleet.js';
-import { health } from './overview-health.js';
 import { nodes } from './overview-nodes.js';
 import { firstSteps } from './overview-steps.js';
 import { traffic } from './overview-traffic.js';
@@ -25,10 +25,10 @@ import { way } from './overview-way.js';
 export function open(page, place, signal) {
   const state = { figures: /** @type {import('../api').MetricsEvent | null} */ (null) };
   const whole = seesHub(), changed = () => redraw();
-  const how = whole ? health(signal, changed) : null, yours = may('connection_string') && may('put_device') ? connect(place, signal) : null;
+  const saved = whole ? backups(signal, changed) : null, yours = may('connection_string') && may('put_device') ? connect(place, signal) : null;
   const devices = fleet(signal, changed), day = whole ? traffic(signal, changed) : null, boards = dashboardLinks(signal, changed);
   const steps = firstSteps(signal, changed);
-  const urgent = may('list_alarms') ? attention(signal, changed) : null; // a gateway has no alarms
+  const urgent = attention(signal, changed);
   /** Draws the status of an edge gateway, once that panel is loaded. @type {(() => import('../base/nodes.js').Child) | undefined} */
   let edge;
   /** @type {Promise<void> | undefined} */
@@ -44,13 +44,13 @@ export function open(page, place, signal) {
       edge && h('div', { key: 'edge', style: { 'margin-bottom': '16px' } }, edge()),
       h('div', { class: 'split' },
         h('div', { class: 'stack' },
-          !firstRun && h('div', { class: 'attention' }, urgent?.()),
+          h('div', { class: 'attention' }, urgent(firstRun)),
           yours && steps(),
           // A gateway's registry also holds the gateway itself, so its panel above counts the children instead.
           status && !firstRun && h('div', { class: 'lead' }, !status.edge && devices(), day?.()),
           status ? runsHub() && way(hub.value, state.figures) : waiting('Loading the hub’s status'),
           yours?.node),
-        h('div', { class: 'stack' }, how?.(), boards(), whole && status && [nodes(status), bridges(status)])),
+        h('div', { class: 'stack' }, boards(), whole && status && [nodes(status), bridges(status)], saved?.())),
     ];
   });
   hub.watch(redraw, signal);

@@ -18,7 +18,7 @@ const REASONS = {
 };
 
 /** @param {string[]} names of rules */
-export const blindText = (names) =>
+const blindText = (names) =>
   names.length > 1
     ? `Rules ${names.join(', ')} are blind, because they get no usable values.`
     : `Rule ${names[0]} is blind, because it gets no usable values.`;
@@ -31,10 +31,10 @@ export function blindWarning(only) {
 }
 
 /** Reports whether the keys of a rule's alarms are device IDs. @param {Rule} rule */
-export const watchesDevices = ({ key }) => !key || key.toLowerCase() === 'deviceid';
+const watchesDevices = ({ key }) => !key || key.toLowerCase() === 'deviceid';
 
 /** Says why and since when a rule lacks the values of a device. @param {{ reason: string, since: string }} lost */
-export const lossText = ({ reason, since }) => [
+const lossText = ({ reason, since }) => [
   `${REASONS[reason] ?? 'No usable value'} since `,
   time(since),
 ];

@@ -70,8 +70,8 @@ test('a rule is tried and saved, and its alarm is shown, handled and cleared', a
   await go(page, '#/overview');
   await page.getByRole('heading', { name: 'No problems found' }).waitFor();
   await device.send({ temperature: 41.5 });
-  await shows(region(page, 'Health'), /needs attention\s+1 alarm is active/);
   await shows(region(page, 'Active alarms'), /hot · d1[^]*temperature\s=\s41.5/);
+  equal(await page.locator('.calm').count(), 0);
   await page.getByRole('link', { name: 'Alarms, 1 active' }).waitFor();
   await go(page, '#/devices/d1');
   await shows(region(page, 'Active alarms'), /hot · d1/);

@@ -54,7 +54,6 @@ test('the overview shows the state of each bridge', async (t) => {
   match(plant, /share a field: d\/a\/state, d\/b\/state.*distinct_fields/s);
   match(shelly, /^shelly.*Standby.*MQTT 3\.1\.1.*Node b runs this bridge/s);
   match(zigbee, /^zigbee.*Disconnected.*connection refused/s);
-  await page.locator('.health li.bad', { hasText: 'Bridge zigbee is unavailable.' }).waitFor();
   equal(await page.locator('main img').count(), 0);
   await accessible(page);
 });

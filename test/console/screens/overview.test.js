@@ -78,7 +78,7 @@ test('devices that lag behind are one step away', async () => {
   await lagging(id);
   try {
     const page = await visit('#/overview');
-    await page.locator('.health li', { hasText: /(is|are) out of sync\.The reported/ }).getByRole('link').click();
+    await page.getByRole('link', { name: /^Out of sync/ }).click();
     await page.waitForFunction(() => location.hash.startsWith('#/devices?where='));
     const where = new URLSearchParams((await page.evaluate(() => location.hash)).split('?')[1]).get('where');
     const found = await call('POST', 'query', { query: `SELECT deviceId FROM devices WHERE ${where}` });
@@ -90,21 +90,24 @@ test('devices that lag behind are one step away', async () => {
 
 const evil = '<img src=x onerror=alert(1)>\u202e';
 
-test('what isn’t well says the fact, what follows and what to do', async () => {
+test('a problem says what is wrong and what to do, and has its details on request', async () => {
+  const problem = {
+    id: '1', code: 'pipelineSuspended', subject: 'pipeline p1', severity: 'major',
+    message: `Topic ${evil} was deleted.`, action: "Run 'gemello pipeline resume p1'.", details: ['No results.'],
+  };
   const m = await mock({
-    'GET refusals': (_, a) => a.json({ refusals: [{ time: new Date().toISOString(), device: `d1${evil}`, listener: 'mqtts', address: '127.0.0.1:1', reason: 'the token’s signature is wrong; compare the key' }] }),
+    'GET problems': (_, a) => a.json({ problems: [problem], dismissed: [], unchecked: { sinks: 'no answer' } }),
     'POST query': (_, a) => a.json([]),
   });
   try {
     const page = await stranger('#code', { from: m.url });
-    const stream = await until(() => m.streams.find((s) => Object.keys(s.follow).some((name) => name.startsWith('figures'))), 'the stream of the whole page');
-    stream.send('hub', { status: { version: '1', node: 'n', hub: 'h', started: '2026-01-01T00:00:00Z', hostnames: ['localhost'], listeners: {} }, statistics: { devices: 0, enabled: 0, disabled: 0, connected: 0 }, pipelines: [], health: { status: 'degraded', components: [
-      { name: 'pipeline p1', state: 'unavailable', cause: `topic ${evil} was deleted`, impact: 'no results', next: 'create the topic, then gemello pipeline apply -f p1.yaml' }, { name: 'log', state: 'available' }] } });
-    await page.locator('.health li.bad').first().waitFor();
-    const bad = page.locator('.health li.bad', { hasText: 'p1' });
-    match(await bad.textContent() ?? '', /Pipeline p1 is unavailable\.Topic <img.*No results\..*Create the topic.*gemello pipeline apply/s);
-    equal(await bad.getByRole('link').getAttribute('href'), '#/pipelines/p1');
-    await page.locator('.health li', { hasText: 'signature is wrong' }).waitFor();
+    const list = page.getByRole('region', { name: 'Problems' }), row = list.getByRole('listitem');
+    await row.waitFor();
+    match(await row.innerText(), /Major\s+Pipeline p1[^]*Topic <img.*\s+Run gemello pipeline resume p1\.\s+Details$/);
+    equal(await row.getByRole('link').getAttribute('href'), '#/pipelines/p1');
+    await row.getByText('Details').click();
+    await row.getByText('No results.').waitFor();
+    await list.getByText('Could not check the sinks: no answer.').waitFor();
     equal(await page.locator('main img').count(), 0);
     await accessible(page);
   } finally {
