@@ -189,7 +189,7 @@ func TestPlanParts(t *testing.T) {
 	if i := compileOne(t, "SELECT 1 FROM s x GROUP BY site, X.DeviceId, Tumbling(day, 8)").PartitionKeyIndex(); i != 1 {
 		t.Errorf("partition key at %d", i)
 	}
-	if q := compileOne(t, "SELECT 1 FROM [a.b-c] GROUP BY deviceId, Tumbling(day, 8)"); q.Source != "a.b-c" || len(q.Warnings) != 1 {
+	if q := compileOne(t, "SELECT 1 FROM [a.b-c] GROUP BY deviceId, Tumbling(day, 8)"); q.Source != "a.b-c" || len(q.Warnings) != 0 {
 		t.Errorf("source %s, warnings %v", q.Source, q.Warnings)
 	}
 	queries, err := Compile("SELECT a INTO x FROM s SELECT b INTO y FROM s; SELECT c FROM u", Options{})

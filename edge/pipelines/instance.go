@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/edge/agent/driver"
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/windows/remark"
 )
 
 // instance is one run of a module: the publishers of its outputs, and a watch on its pipeline.
@@ -109,8 +110,8 @@ func (i *instance) Logs(ctx context.Context, _ driver.LogOptions, yield func(dri
 	lines := i.snapshot()
 	status, err := i.d.o.Runner.Pipelines(ctx, pipelineName(i.module))
 	for _, s := range status {
-		for _, remark := range s.Remarks() {
-			lines = append(lines, driver.Line{Time: time.Now(), Text: "warning: " + remark})
+		for _, text := range s.Remarks() {
+			lines = append(lines, driver.Line{Time: time.Now(), Text: remark.Labeled(text)})
 		}
 		var in, out, dead int64
 		for _, p := range s.Partitions {

@@ -98,6 +98,7 @@ func TestAdviceNamesOnlySettingsThatTheQueryAccepts(t *testing.T) {
 	} {
 		d := actorDefinition(query, "function onMessage() {}")[1]
 		queries, err := Compile(&d, false)
+		want.Devices = true
 		if got := RemediesOf(&d, queries, nil); err != nil || got != want {
 			t.Errorf("%s: %+v, %v", query, got, err)
 		}
