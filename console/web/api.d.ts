@@ -1399,11 +1399,12 @@ export interface components {
             };
             /** @description With `compare` or `INCREASE`: the time of the oldest record in Unix milliseconds, if the range begins well before it. */
             begins?: number;
-            /** @description With `compare`: the earlier range in Unix milliseconds, and its own `begins`. */
+            /** @description With `compare`: the earlier range in Unix milliseconds, its own `begins`, and the counterpart of that time in the panel's range. */
             compared?: {
                 from: number;
                 to: number;
                 begins?: number;
+                beginsAt?: number;
             };
             /** @description For a time series: the query has too many rows, so nothing is known after the last of `times`. */
             endsEarly?: boolean;

@@ -24,6 +24,7 @@ const HARMLESS = new RegExp(
     'Later',
     'Zoom out',
     'Full screen',
+    'Print',
     'Try again',
     'Find',
     'Filter',

@@ -2,10 +2,9 @@
 
 import { h } from '../base/nodes.js';
 import { check, choice, entry, group, removeButton } from './builder-inputs.js';
-import { isConvertible, pathText } from './builder-sources.js';
-import { DEVICE, TWIN, aggregates, isSingle, newForm, tests } from './dashboard-query.js';
+import { DEVICE, TWIN, aggregates, isSingle, newForm, pathText, tests } from './dashboard-query.js';
 import { isOverTime } from './dashboard-values.js';
-import { isBookkeeping, label as nameOf } from './devices-fields.js';
+import { chartNumber, isBookkeeping, label as nameOf } from './devices-fields.js';
 import { caption, describe } from './shared-types.js';
 
 /** @typedef {import('./dashboard-query.js').Form} Form */
@@ -19,11 +18,36 @@ const MOST_FILTERS = 8,
 /** @param {string[]} path */
 const keyOf = (path) => JSON.stringify(path);
 
+/** Reports whether SQL can convert a field that is no number into one. @param {Field} field */
+const isConvertible = ({ path, type, examples = [] }) =>
+  path[0] !== TWIN &&
+  (type === 'boolean' || (type === 'text' && examples.some((v) => !isNaN(chartNumber(v)))));
+
 /** @param {Kind} kind @param {Form} form */
 const aggregatesFor = (kind, { source }) =>
-  Object.entries(aggregates).filter(([name]) =>
-    name === 'none' ? kind === 'table' : name !== 'last' || source !== 'latest',
+  Object.entries(aggregates).filter(
+    ([name]) =>
+      ({ none: kind === 'table', last: source !== 'latest', increase: source === 'messages' })[
+        name
+      ] ?? true,
   );
+
+/** The names that counters usually have. */
+const COUNTER = /energy|volume|total|count|consum|kwh|liter|litre|pulse|heat|water|gas/i;
+
+/** Reports whether a field divides the readings of a meter without beginning another series. @param {string[]} path */
+const isOfDevice = (path) => path[0] === TWIN || keyOf(path) === keyOf(DEVICE);
+
+/** @param {Form} form @param {string} name a key of `aggregates` @param {Field[]} numbers */
+function switchAggregate(form, name, numbers) {
+  form.aggregate = name;
+  if (name !== 'increase') return;
+
+  const counter = [{ path: form.field }, ...numbers].find((f) => COUNTER.test(nameOf(f.path)));
+  form.field = counter?.path ?? form.field;
+  if (!isOfDevice(form.by)) form.by = [];
+  if (!isOfDevice(form.alsoBy ?? [])) form.alsoBy = undefined;
+}
 
 /** Returns the fields of messages that can be a state. @param {Field[]} fields */
 const statesAmong = (fields) =>
@@ -65,7 +89,7 @@ export function switchKind(kind, form, fields) {
   if (kind === 'map' || kind === 'alarms' || (kind === 'gauge' && !form.topic))
     switchSource(form, 'latest');
   if (kind === 'states' && !form.by.length && !form.topic) form.by = DEVICE;
-  if (kind === 'table') form.aggregate = 'none';
+  if (kind === 'table' && form.aggregate !== 'increase' && !form.period) form.aggregate = 'none';
   // A single bar says no more than a number.
   if (kind === 'bar' && !form.by.length)
     form.by = fields?.find((f) => f.type === 'text')?.path ?? [];
@@ -77,6 +101,7 @@ function switchSource(form, value) {
   const source = /** @type {Form['source']} */ (topic ? 'topic' : value);
   if (topic || form.topic) {
     Object.assign(form, newForm({ source, topic, aggregate: form.aggregate }), {
+      alsoBy: undefined,
       second: undefined,
       state: undefined,
       byWindow: topic ? true : undefined,
@@ -109,6 +134,7 @@ export function dataFields({ kind, form, known, variables, changed, period }) {
   const find = (/** @type {string[]} */ path) => fields.find((f) => keyOf(f.path) === keyOf(path));
   /** Two fields can have the same label, so a label is followed by the name. @param {string[]} path */
   function textOf(path) {
+    if (keyOf(path) === keyOf(DEVICE)) return 'Device';
     const { label, unit } = describe((!form.topic && known.types()) || [], path);
     return caption({ unit }, label ? `${label} · ${pathText(path)}` : pathText(path));
   }
@@ -167,15 +193,27 @@ export function dataFields({ kind, form, known, variables, changed, period }) {
     );
   }
 
+  const isIncrease = kind !== 'states' && form.aggregate === 'increase';
+  const keys = isIncrease ? fields.filter((f) => isOfDevice(f.path)) : fields;
   const grouping = () => [
     fieldChoice(
       'Group by',
       form.by,
-      fields,
+      keys,
       (by, byType) => Object.assign(form, { by, byType }),
       'No groups',
     ),
+    form.by.length > 0 &&
+      form.source !== 'latest' &&
+      fieldChoice(
+        'And by',
+        form.alsoBy ?? [],
+        keys,
+        (alsoBy, alsoByType) => Object.assign(form, { alsoBy, alsoByType }),
+        'Nothing else',
+      ),
     !isOverTime(kind) &&
+      !form.period &&
       form.by.length > 0 &&
       choice(
         'Order',
@@ -252,7 +290,7 @@ export function dataFields({ kind, form, known, variables, changed, period }) {
               'Calculate',
               form.aggregate,
               aggregatesFor(kind, form),
-              then((name) => (form.aggregate = name)),
+              then((name) => switchAggregate(form, name, numbers)),
             ),
         needsField && fieldChoice('Field', form.field, numbers, (field) => (form.field = field)),
         needsField &&
@@ -265,6 +303,7 @@ export function dataFields({ kind, form, known, variables, changed, period }) {
           ),
         !rows && !isSingle(kind) && grouping(),
         (kind === 'timeseries' || kind === 'columns') &&
+          !isIncrease &&
           fieldChoice(
             'Second axis',
             form.second ?? [],

@@ -17,6 +17,8 @@ import { formOf, newForm, secondColumn, titleOf, unitOf, withForm } from './dash
  * @property {string} dialect of the text: 'postgres', or empty for the default
  * @property {string} range
  * @property {string} by 'measured', 'arrival', or empty for the default
+ * @property {NonNullable<Panel['compare']> | ''} compare
+ * @property {string} span the range that the user has chosen for the dashboard, or empty
  * @property {string} rule
  * @property {string} severity
  * @property {string} device a device ID, or a variable such as `@device`
@@ -39,6 +41,8 @@ export function draftOf(original) {
     kind,
     range,
     by: original ? (original.by ?? '') : 'measured',
+    compare: panel.compare ?? '',
+    span: '',
     rule,
     severity,
     device,
@@ -62,6 +66,15 @@ export const readsPast = ({ mode, form }) =>
 /** Reports whether a draft's query can read messages, which have a time of measurement. @param {Draft} draft */
 export const readsMessages = ({ mode, form }) =>
   mode === 'sql' || (mode === 'form' && form.source === 'messages');
+
+/** Reports whether the form can calculate a value for each period. @param {Draft} draft */
+export const hasPeriods = ({ kind, mode, form }) =>
+  mode === 'form' && form.source !== 'latest' && form.aggregate !== 'none' && kind !== 'states';
+
+/** @param {Draft} draft */
+export const canCompare = (draft) =>
+  ['timeseries', 'columns', 'bar', 'table', 'number'].includes(draft.kind) &&
+  (draft.mode === 'sql' || hasPeriods(draft));
 
 /** @param {Draft} draft */
 export const isPostgres = ({ mode, dialect }) => mode === 'sql' && dialect === 'postgres';
@@ -87,6 +100,7 @@ export function panelOf(draft) {
     title: draft.title.trim() || automatic,
     ...displayMembers(kind, draft.display),
     secondAxis: secondAxisOf(draft),
+    compare: (canCompare(draft) && draft.compare) || undefined,
     ...(kind === 'map' &&
       draft.picture && {
         picture: draft.picture,

@@ -5,8 +5,7 @@ import { deviceText } from '../base/labels.js';
 import { h, keep } from '../base/nodes.js';
 import { problem, said } from '../base/parts.js';
 import { choice, entry, group } from './builder-inputs.js';
-import { pathText } from './builder-sources.js';
-import { TWIN, pairOf } from './dashboard-query.js';
+import { TWIN, pairOf, pathText } from './dashboard-query.js';
 import { slug } from './dashboard-slug.js';
 
 /** The node's limits for a picture. */

@@ -1,5 +1,6 @@
 // The panel editor: a form or a query on one side, and a live preview on the other.
 
+import { amend } from '../base/address.js';
 import { editor } from '../base/editor.js';
 import { h } from '../base/nodes.js';
 import { confirm, problem, said } from '../base/parts.js';
@@ -9,7 +10,7 @@ import { displayFields } from './builder-display.js';
 import { isPostgres, panelOf, readsMessages, readsPast, shelf } from './builder-draft.js';
 import { choice, entry, group } from './builder-inputs.js';
 import { mapEditor } from './builder-map.js';
-import { sources } from './builder-sources.js';
+import { completePeriod, periodFields, spanOf, usesCalendar } from './builder-periods.js';
 import { formDialog } from './dashboard-dialog.js';
 import { TWIN, describeFields, kinds, queryOf, titleOf, unitOf } from './dashboard-query.js';
 import { isOverTime, ranges } from './dashboard-values.js';
@@ -22,7 +23,7 @@ import { SEVERITIES } from './shared-alarms.js';
 /** @typedef {import('./builder-inputs.js').Option} Option */
 
 /** @param {Editing} editing @param {Draft} draft @param {boolean} dirty the draft has changes */
-export function openEditor({ page, save }, draft, dirty) {
+export function openEditor({ page, sources, save }, draft, dirty) {
   const life = new AbortController(),
     signal = AbortSignal.any([page.signal, life.signal]);
   const kept = shelf(page.name);
@@ -36,6 +37,17 @@ export function openEditor({ page, save }, draft, dirty) {
   const map = mapEditor(page.name, draft, known, changed);
   let unit = unitOf(draft.form);
   const variables = () => page.dashboard.variables ?? [];
+
+  const zone = () => page.dashboard.timeZone ?? Intl.DateTimeFormat().resolvedOptions().timeZone;
+
+  /** Returns the settings of the dashboard that the panel needs. */
+  function settings() {
+    const range = spanOf(draft, page.range());
+    return {
+      ...(range && range !== page.range() && { range }),
+      ...(usesCalendar(draft) && !page.dashboard.timeZone && { timeZone: zone() }),
+    };
+  }
 
   /** @param {'title' | 'text' | 'mode' | 'dialect' | 'range' | 'by' | 'rule' | 'severity' | 'device'} name */
   function set(name) {
@@ -59,6 +71,8 @@ export function openEditor({ page, save }, draft, dirty) {
       if (kind === 'map') map.complete();
       const types = known.types();
       complete(kind, form, known.fields(form));
+      completePeriod(draft);
+      if (form.aggregate === 'increase') draft.by = 'measured';
       form.measured = (readsMessages(draft) && draft.by === 'measured') || undefined;
       if (types) describeFields(form, types);
       // The unit follows the field, unless the user has typed another one.
@@ -66,7 +80,7 @@ export function openEditor({ page, save }, draft, dirty) {
       unit = unitOf(form);
     }
     dialog.redraw();
-    preview.run(panelOf(draft));
+    preview.run(panelOf(draft), settings());
   }
 
   /** @param {Panel['kind']} kind */
@@ -117,8 +131,11 @@ export function openEditor({ page, save }, draft, dirty) {
     if (sure) set('mode')('form');
   }
 
+  const isIncrease = () => draft.mode === 'form' && draft.form.aggregate === 'increase';
   const period = () => [
+    periodFields(draft, page.range(), zone(), changed),
     readsMessages(draft) &&
+      !isIncrease() &&
       !isPostgres(draft) &&
       choice(
         'Time',
@@ -134,7 +151,8 @@ export function openEditor({ page, save }, draft, dirty) {
   ];
 
   function part() {
-    if (!readsPast(draft) || (isOverTime(draft.kind) && !draft.range)) return null;
+    if (!readsPast(draft) || ((isOverTime(draft.kind) || isIncrease()) && !draft.range))
+      return null;
     const lengths = Object.entries({
       ...(draft.range && { [draft.range]: draft.range }),
       '1m': '1 min',
@@ -273,13 +291,21 @@ export function openEditor({ page, save }, draft, dirty) {
         'div',
         { class: 'preview', place: map.place },
         preview.draw(panel, !ready),
-        needsQuery() && mode === 'form' && h('pre', { class: 'written' }, formQuery()[1]),
+        needsQuery() &&
+          mode === 'form' &&
+          h(
+            'details',
+            { class: 'written' },
+            h('summary', {}, 'Query'),
+            h('pre', {}, formQuery()[1]),
+          ),
       ),
     );
   }
 
   /** Puts the panel into the newest version of the dashboard. @type {import('./dashboard-store.js').Edit} */
-  function store({ panels }) {
+  function store(dashboard) {
+    const { panels } = dashboard;
     const panel = panelOf(draft);
     if (panel.kind === 'control' && actionMistake(draft.action))
       throw new Error(actionMistake(draft.action));
@@ -293,6 +319,7 @@ export function openEditor({ page, save }, draft, dirty) {
       );
     }
     panels[index < 0 ? panels.length : index] = panel;
+    Object.assign(dashboard, settings());
   }
 
   const dialog = formDialog({
@@ -310,7 +337,12 @@ export function openEditor({ page, save }, draft, dirty) {
     async save() {
       // The defaults come from lists that may still be loading, and that depend on each other.
       for (let round = 0; round < 3; round++) await known.loaded();
+      const { range } = settings();
       await save(store);
+      if (range) {
+        amend({ last: null, from: null, to: null });
+        page.take(page.dashboard);
+      }
       if (dirty) kept.clear();
       said.set('Saved the panel');
     },

@@ -9,8 +9,9 @@ import { may } from '../base/rights.js';
 import { shelf } from './builder-draft.js';
 import { audienceForm } from './dashboard-audience.js';
 import { formDialog } from './dashboard-dialog.js';
-import { calendarRanges, ranges } from './dashboard-values.js';
+import { ranges } from './dashboard-values.js';
 import { confirmDeletion } from './resource-edit.js';
+import { calendarRanges } from './result-choice.js';
 import { formField } from './shared-field.js';
 
 /** @param {import('./builder.js').Editing} editing @param {string[]} groups the conditions of the hub's limited users */

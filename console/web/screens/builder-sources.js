@@ -3,7 +3,7 @@
 import { get, path } from '../base/api.js';
 import { LATITUDE, LONGITUDE, pointOf } from './dashboard-point.js';
 import { DEVICE, TWIN } from './dashboard-query.js';
-import { chartNumber, fields, isBookkeeping, label, read } from './devices-fields.js';
+import { fields, isBookkeeping, label, read } from './devices-fields.js';
 import { ask } from './jobs-make.js';
 import { loadTypes } from './shared-types.js';
 
@@ -13,14 +13,6 @@ import { loadTypes } from './shared-types.js';
 
 /** The number of devices whose twins and latest values are searched for fields. */
 const SAMPLE = 100;
-
-/** @param {string[]} path */
-export const pathText = (path) => label(path[0] === TWIN ? path.slice(1) : path);
-
-/** Reports whether SQL can convert a field that is no number into one. @param {Field} field */
-export const isConvertible = ({ path, type, examples = [] }) =>
-  path[0] !== TWIN &&
-  (type === 'boolean' || (type === 'text' && examples.some((v) => !isNaN(chartNumber(v)))));
 
 /** Puts measurements before IDs, counters and times. @param {Field[]} all */
 const ranked = (all) => {

@@ -4,9 +4,17 @@ import { amend } from '../base/address.js';
 import { h } from '../base/nodes.js';
 import { problem } from '../base/parts.js';
 import { check, choice, entry } from './builder-inputs.js';
-import { pathText, sources } from './builder-sources.js';
+import { sources } from './builder-sources.js';
 import { formDialog } from './dashboard-dialog.js';
-import { DEVICE, TWIN, bracketed, fieldName, formOf, withForm } from './dashboard-query.js';
+import {
+  DEVICE,
+  TWIN,
+  bracketed,
+  fieldName,
+  formOf,
+  pathText,
+  withForm,
+} from './dashboard-query.js';
 import { slug } from './dashboard-slug.js';
 import { same, write } from './devices-fields.js';
 

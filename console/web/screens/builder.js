@@ -8,12 +8,15 @@ import { h } from '../base/nodes.js';
 import { problem, said } from '../base/parts.js';
 import { arranging } from './builder-arrange.js';
 import { draftOf, shelf } from './builder-draft.js';
-import { editVariable } from './builder-variable.js';
+import { sources } from './builder-sources.js';
 import { changeDashboard } from './dashboard-store.js';
 
 /** @typedef {import('../api').DashboardPanel} Panel */
 /** @typedef {import('./dashboard-store.js').Edit} Edit */
-/** @typedef {{ page: import('./dashboard.js').Context, save: (edit: Edit) => Promise<void> }} Editing */
+/**
+ * What the dialogs need. They get `sources` from here, because the script of each would have its own copy.
+ * @typedef {{ page: import('./dashboard.js').Context, sources: typeof sources, save: (edit: Edit) => Promise<void> }} Editing
+ */
 
 /** @param {import('./dashboard.js').Context} page */
 export function builder(page) {
@@ -27,6 +30,7 @@ export function builder(page) {
   /** @type {Editing} */
   const editing = {
     page,
+    sources,
     save(edit) {
       const saved = queue.then(async () => page.take(await changeDashboard(page.name, edit)));
       queue = saved.catch(() => {});
@@ -73,26 +77,35 @@ export function builder(page) {
     page.redraw();
   }
 
-  /** @param {import('./builder-draft.js').Draft} draft @param {boolean} dirty the draft has changes */
-  async function edit(draft, dirty) {
+  /** Opens a dialog, whose script is loaded first. @param {() => Promise<void>} open */
+  async function opening(open) {
     try {
+      await open();
+    } catch (e) {
+      state.error = e;
+      page.redraw();
+    }
+  }
+  const isFree = () => !page.signal.aborted && !document.querySelector('dialog.dashboard-form');
+
+  /** @param {import('./builder-draft.js').Draft} draft @param {boolean} dirty the draft has changes */
+  const edit = (draft, dirty) =>
+    opening(async () => {
       const { openEditor } = await import('./builder-panel.js');
       if (!page.signal.aborted && !isEditorOpen()) openEditor(editing, draft, dirty);
-    } catch (e) {
-      state.error = e;
-      page.redraw();
-    }
-  }
-  async function settings() {
-    try {
+    });
+  const settings = () =>
+    opening(async () => {
       const { editSettings } = await import('./builder-settings.js');
       const { groups = [] } = await get('dashboards', { signal: page.signal });
-      if (!document.querySelector('dialog.dashboard-form')) editSettings(editing, groups);
-    } catch (e) {
-      state.error = e;
-      page.redraw();
-    }
-  }
+      if (isFree()) editSettings(editing, groups);
+    });
+  /** @param {import('../api').DashboardVariable | null} variable */
+  const openVariable = (variable) =>
+    opening(async () => {
+      const { editVariable } = await import('./builder-variable.js');
+      if (isFree()) editVariable(editing, variable);
+    });
   const isEditorOpen = () => document.querySelector('dialog.panel-editor');
   const kept = shelf(page.name);
   function discard() {
@@ -168,10 +181,10 @@ export function builder(page) {
     /** @param {import('../api').DashboardVariable} variable */
     variableButton: (variable) =>
       isOn() &&
-      button('Edit', () => editVariable(editing, variable), {
+      button('Edit', () => openVariable(variable), {
         'aria-label': `Edit variable ${variable.label || variable.name}`,
       }),
-    addVariableButton: () => isOn() && button('Add variable', () => editVariable(editing, null)),
+    addVariableButton: () => isOn() && button('Add variable', () => openVariable(null)),
     tileAttributes: (/** @type {Panel} */ panel) => (isOn() ? arrange.attributes(panel) : {}),
     tileControls: (/** @type {Panel} */ panel) => isOn() && arrange.controls(panel),
   };

@@ -1,7 +1,7 @@
 // The time range and the variables that the user has chosen, and their controls. The address holds
 // the whole choice, so that a link shares the view:
 //
-//   last       a range that moves with the clock, such as 15m, today, this-month or last-month
+//   last       a range that moves with the clock, such as 15m, today, this-month or last-year
 //   from, to   a fixed range
 //   var-NAME   the value of a variable, or * for All
 //
@@ -9,11 +9,11 @@
 
 import { now } from '../base/api.js';
 import { sentence } from '../base/editor.js';
-import { fromWall, iso, ms, wall } from '../base/format.js';
+import { ms } from '../base/format.js';
 import { deviceText } from '../base/labels.js';
 import { h } from '../base/nodes.js';
-import { calendarRanges, ranges } from './dashboard-values.js';
-import { rangeChoice } from './result-choice.js';
+import { ranges } from './dashboard-values.js';
+import { calendarRanges, rangeChoice, rangeRequest } from './result-choice.js';
 import { rangeControls } from './result-controls.js';
 
 /** @typedef {import('../api').Dashboard} Dashboard */
@@ -25,32 +25,19 @@ const ALL = '*';
 const MOST_OPTIONS = 200;
 
 /** @param {URLSearchParams} query @param {Dashboard} dashboard */
-export function chosenRange(query, dashboard) {
-  const last = query.get('last') ?? '';
-  return rangeChoice(query, Object.hasOwn(calendarRanges, last) ? last : (dashboard.range ?? '1h'));
-}
-
-/** Returns a moving range as the node takes it. A day begins in the zone that the page shows. @param {string} last */
-function movingRange(last) {
-  const today = wall(now()).slice(0, 10);
-  const firstOf = (/** @type {string} */ day) => `${day.slice(0, 8)}01`;
-  const midnight = (/** @type {string} */ day) => iso(fromWall(day));
-  if (last === 'today') return { from: midnight(today) };
-  if (last === 'this-month') return { from: midnight(firstOf(today)) };
-  if (last !== 'last-month') return { from: last === 'all' ? 'start' : last };
-  const dayBefore = iso(ms(firstOf(today)) - 1);
-  return { from: midnight(firstOf(dayBefore)), to: midnight(firstOf(today)) };
-}
+export const chosenRange = (query, dashboard) => rangeChoice(query, dashboard.range ?? '1h');
 
 /** Returns the choice as the node takes it. @param {URLSearchParams} query @param {Dashboard} dashboard */
 export function dataRequest(query, dashboard) {
-  const { last, from, to } = chosenRange(query, dashboard);
+  const choice = chosenRange(query, dashboard);
+  // Without a zone, a day begins in the viewer's zone, which only the page knows.
+  const isNamed = dashboard.timeZone && Object.hasOwn(calendarRanges, choice.last);
   const values = (dashboard.variables ?? []).flatMap(({ name, required }) => {
     const text = query.get(`var-${name}`);
     return text === null || (text === ALL && required) ? [] : [[name, text === ALL ? null : text]];
   });
   return {
-    ...(last ? movingRange(last) : { from: iso(from), to: iso(to) }),
+    ...(isNamed ? { from: choice.last } : rangeRequest(choice, now())),
     variables: Object.fromEntries(values),
   };
 }
@@ -61,13 +48,14 @@ export function dataRequest(query, dashboard) {
  * @param {URLSearchParams} query
  * @param {Data | null} data
  * @param {Dashboard} dashboard
+ * @returns {import('./dashboard-series.js').Span}
  */
 export function timeAxis(query, data, dashboard) {
   const [from, to] = [ms(data?.from), ms(data?.to)];
   if (!data || query.has('from') || (query.get('last') ?? 'all') !== 'all') return { from, to };
-  if (!query.has('last') && dashboard.range === 'last-month') return { from, to };
+  if (!query.has('last') && /^last-|year$/.test(dashboard.range ?? '')) return { from, to };
   const first = Math.min(...data.panels.map((p) => p.result?.times?.[0] ?? Infinity), to - 60_000);
-  return { from: Math.max(from, first), to };
+  return { from: Math.max(from, first), to, start: from };
 }
 
 /** @param {URLSearchParams} query @param {Dashboard} dashboard @param {{ from: number, to: number }} shown @param {Change} change */

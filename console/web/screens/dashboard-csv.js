@@ -47,10 +47,13 @@ function seriesTable(result) {
   const { times = [], series = [] } = result,
     periods = periodsOf(result);
   return {
-    head: [...(periods ? ['from', 'to'] : ['time']).map(zoned), ...series.map((s) => s.name)],
+    head: [
+      ...(periods ? ['from', 'to'] : ['time']).map(zoned),
+      ...series.flatMap((s) => (s.compared ? [s.name, `${s.name} (compared)`] : s.name)),
+    ],
     rows: times.map((t, i) => [
       ...(periods?.[i] ?? [t]).map(timeCell),
-      ...series.map((s) => s.values[i]),
+      ...series.flatMap((s) => (s.compared ? [s.values[i], s.compared[i]] : [s.values[i]])),
     ]),
   };
 }
@@ -75,7 +78,7 @@ function statesTable(result, axis) {
 }
 
 /** @param {Result} result @returns {Table} */
-function rowsTable({ columns = [], rows = [] }) {
+function rowsTable({ columns = [], rows = [], periods }) {
   const isTime = (/** @type {unknown} */ v) => typeof v === 'string' && TIME.test(v) && ms(v) >= 0;
   const ofTimes = columns.map((name) => {
     const values = rows.map((row) => cell(row, name)).filter((v) => v !== null);
@@ -90,6 +93,31 @@ function rowsTable({ columns = [], rows = [] }) {
       }),
     ),
   };
+  // A column with the end of December would read as January.
+  if (periods) {
+    const starts = rows.map((_, i) => periods.bounds[i]?.[0]);
+    const isStart = rows.every((row, i) => ms(String(cell(row, periods.column))) === starts[i]);
+    if (!isStart)
+      addColumn(
+        table,
+        zoned('period from'),
+        starts.map((t) => t && timeCell(t)),
+      );
+  }
+  const earlier = rows.map((row) => Object(row.$compared));
+  for (const name of columns.filter((name) => earlier.some((row) => Object.hasOwn(row, name))))
+    addColumn(
+      table,
+      `${name} (compared)`,
+      earlier.map((row) => cell(row, name)),
+    );
+  for (const [suffix, all] of /** @type {const} */ ([
+    ['', rows],
+    [' (compared)', earlier],
+  ])) {
+    const missing = all.map((row) => cell(row, '$missing'));
+    if (missing.some(Boolean)) addColumn(table, `meters that lack readings${suffix}`, missing);
+  }
   const labels = rows.map((row) => labelOf(deviceOf(row)));
   if (labels.some(Boolean) && !columns.includes('label')) addColumn(table, 'label', labels);
   for (const name of columns) {
@@ -102,7 +130,7 @@ function rowsTable({ columns = [], rows = [] }) {
 /** @param {Table} table @param {string} name @param {unknown[]} values */
 function addColumn(table, name, values) {
   table.head.push(name);
-  for (const [i, row] of table.rows.entries()) row.push(values[i] || null);
+  for (const [i, row] of table.rows.entries()) row.push(values[i] === '' ? null : values[i]);
 }
 
 /** Reads the active alarms of a panel once. @param {Panel} panel @param {Result} result @returns {Promise<import('./shared-alarms.js').Page>} */

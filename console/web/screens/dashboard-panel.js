@@ -2,31 +2,31 @@
 // preview of the panel editor both use it.
 
 import { sentence } from '../base/editor.js';
-import { count, counted, json, ms, span, when, zoneName } from '../base/format.js';
-import { deviceText } from '../base/labels.js';
+import { count, counted, json, ms, span, when } from '../base/format.js';
 import { h, keep } from '../base/nodes.js';
 import { problem, waiting } from '../base/parts.js';
 import { may } from '../base/rights.js';
 import { moving } from '../base/state.js';
 import { withoutPaths } from '../frame/hub.js';
 import { alarmPanel } from './alarms-panel.js';
+import { beginningOf, comparedCell, comparedName, lacksMeter } from './dashboard-compare.js';
 import { gauge } from './dashboard-gauge.js';
+import { shortName } from './dashboard-names.js';
 import { namedRows } from './dashboard-periods.js';
-import { seriesChart } from './dashboard-series.js';
+import { pale, seriesChart } from './dashboard-series.js';
 import { singleValue } from './dashboard-single.js';
-import { stateTimeline } from './dashboard-states.js';
 import { isOverTime, levelOf, numberFormat, withUnit } from './dashboard-values.js';
 import { chartNumber } from './devices-fields.js';
 import { MOST_LINES } from './result-choice.js';
-import { resultTable } from './result-table.js';
 import { doubtOf, presentIn, presentValue } from './shared-present.js';
 import { barList, labelOf } from './sql-bars.js';
-import { TIME, cell, typedColumns } from './sql-columns.js';
+import { TIME, cell } from './sql-columns.js';
 
 /** @typedef {import('../api').DashboardPanel} Panel */
 /** @typedef {import('../api').DashboardResult} Result */
 /** @typedef {import('./dashboard-series.js').Span} Span */
 /** @typedef {import('../base/nodes.js').Child} Child */
+/** @typedef {import('./shared-present.js').Present} Present */
 /** @typedef {(panel: Panel, result: Result, axis: Span) => Child} Body */
 /** @typedef {(panel: Panel, result: Result, axis: Span) => void} Download saves a panel's data as a file */
 /**
@@ -35,24 +35,33 @@ import { TIME, cell, typedColumns } from './sql-columns.js';
  * @property {(from: number, to: number) => void} zoom
  * @property {() => import('../api').DashboardData['tiles']} tiles
  * @property {() => void} redraw
+ * @property {(panel: Panel, column: string, withUnit?: boolean) => string} heading names a column for people
  * @property {() => Download | undefined} [download]
  * @property {boolean} [preview] the panel is in the editor, where it must not act or lead away
  */
 
 const MOST_BARS = 100;
 
-/** Adds its label to the ID of a device. @param {string} column @param {unknown} value */
-const named = (column, value) =>
-  column === 'deviceId' && typeof value === 'string' ? deviceText(value) : value;
+/** Says what a number was in the compared period. @param {Panel} panel @param {Result} result @param {string} column */
+function comparedRemark(panel, result, column) {
+  const { earlier, change } = comparedCell(result, 0, column);
+  const text = earlier === null ? '–' : withUnit(panel, numberFormat(panel, [earlier])(earlier));
+  return [change && h('b', {}, `${change} `), `${comparedName(panel)}: ${text}`];
+}
 
 /** @type {Body} */
 function number(stored, result) {
-  const panel = { ...stored, soFar: Boolean(result.soFar) };
   const { columns = [], rows = [] } = result;
   const column =
     columns.find((name) => typeof cell(rows[0], name) === 'number') ??
     columns.find((name) => presentIn(rows[0], name)) ??
     columns[0];
+  const remark = result.compared && comparedRemark(stored, result, column);
+  const panel = { ...stored, soFar: Boolean(result.soFar), remark };
+  // A meter without readings has used an unknown amount, which is no lack of a result.
+  if (cell(rows[0], column) === null && (remark || '$missing' in rows[0]))
+    return singleValue(panel, '–');
+
   const [value, present] = [cell(rows[0], column), presentIn(rows[0], column)];
   if (value === null)
     return doubtOf(present) ? singleValue(panel, '–', present) : nothing(panel, result);
@@ -67,35 +76,49 @@ function number(stored, result) {
   );
 }
 
-/** @type {Body} */
-function bars(panel, result) {
+/** @param {Panel} panel @param {Result} result @param {Span} axis @param {Surroundings} page */
+function bars(panel, result, axis, page) {
   const { columns = [] } = result,
-    rows = namedRows(result);
-  const numeric = columns.filter((name) => rows.some((row) => typeof cell(row, name) === 'number'));
+    rows = namedRows(panel, result, axis);
+  const numeric = columns.filter((name) =>
+    rows.some((row) => typeof (cell(row, name) ?? cell(Object(row.$compared), name)) === 'number'),
+  );
   // A group, such as a floor, can be a number too.
   if (numeric.length === columns.length && numeric.length > 1 && rows.length > 1) numeric.shift();
   if (!numeric.length)
     return h('p', { class: 'blank' }, 'The result has no numbers to draw as bars.');
   const texts = columns.filter((name) => !numeric.includes(name));
   const several = numeric.length > 1;
-  const all = rows.flatMap((row) =>
+  const ids = rows.map((row) => String(cell(row, 'deviceId')));
+  /** @param {string} column @param {unknown} value */
+  const named = (column, value) =>
+    column === 'deviceId' && typeof value === 'string' ? shortName(value, ids) : value;
+  /** @type {{ label: string, value: number | null, colour: string, present?: Present, remark?: string }[]} */
+  const all = rows.flatMap((row, n) =>
     numeric.flatMap((name, i) => {
       const value = cell(row, name);
       const names = [
         ...texts.map((t) => labelOf(named(t, cell(row, t)))),
-        ...(several || !texts.length ? [name] : []),
+        ...(several || !texts.length ? [page.heading(panel, name)] : []),
       ];
       const colour = `var(--series-${(i % MOST_LINES) + 1})`;
-      return typeof value === 'number'
-        ? { label: names.join(' · '), value, colour, present: presentIn(row, name) }
-        : [];
+      if (typeof value !== 'number' && (value !== null || panel.devices)) return [];
+
+      const { earlier, change } = comparedCell(result, n, name);
+      const remark = lacksMeter(row) && value !== null ? 'incomplete' : change;
+      const present = presentIn(row, name);
+      const bar = { label: names.join(' · '), value, colour, present, remark };
+      const label = comparedName(panel);
+      return result.compared ? [bar, { label, value: earlier, colour: pale(colour) }] : bar;
     }),
   );
   const format = numberFormat(
     panel,
-    all.map((bar) => bar.value),
+    all.map((bar) => bar.value ?? 0),
   );
-  const drawn = all.slice(0, MOST_BARS).map((bar) => {
+  const drawn = all.slice(0, MOST_BARS).map(({ value, ...rest }) => {
+    const bar = { ...rest, value: value ?? 0 };
+    if (value === null) return { ...bar, colour: 'transparent', text: '–' };
     if (doubtOf(bar.present)) {
       const text = presentValue(withUnit(panel, format(bar.value)), bar.present);
       return { ...bar, colour: 'var(--ink-3)', text };
@@ -116,7 +139,11 @@ function bars(panel, result) {
     return {
       ...bar,
       colour: level?.fill ?? level?.colour ?? bar.colour,
-      text: [mark, withUnit(panel, format(bar.value))],
+      text: [
+        bar.remark && h('small', {}, `${bar.remark} `),
+        mark,
+        withUnit(panel, format(bar.value)),
+      ],
     };
   });
   return scrolling(panel, [
@@ -156,8 +183,8 @@ function nothing(panel, result) {
 /** @typedef {(panel: Panel, signal: AbortSignal, page: Surroundings, result?: Result) => Body} Maker */
 
 /** @type {Maker} */
-function chartBody(_, signal, { zoom }) {
-  const chart = seriesChart(signal, zoom);
+function chartBody(_, signal, page) {
+  const chart = seriesChart(signal, page);
   return (panel, result, axis) => {
     chart.show(panel, result, axis);
     return chart.node;
@@ -194,10 +221,11 @@ function onDemand(page, load) {
 const bodies = {
   number: () => number,
   gauge: () => number,
-  bar: () => bars,
+  bar: (_, signal, page) => (panel, result, axis) => bars(panel, result, axis, page),
   timeseries: chartBody,
   columns: chartBody,
-  states: () => stateTimeline,
+  states: (_, signal, page) =>
+    onDemand(page, async () => (await import('./dashboard-states.js')).stateTimeline),
   map: (panel, signal, page) =>
     onDemand(page, async () => {
       const { mapPanel } = await import('./dashboard-map.js');
@@ -211,30 +239,11 @@ const bodies = {
       const node = controlPanel(panel, Boolean(page.preview), signal);
       return (panel) => scrolling(panel, node);
     }),
-  table(_, signal) {
-    const table = resultTable(signal, { types: false });
-    /** What the table was last filled from. @type {unknown[]} */
-    let filled = [];
-    return (panel, result) => {
-      const { columns = [], rows = [] } = result;
-      const names = rows.map((row) => named('deviceId', cell(row, 'deviceId')));
-      const inputs = [result, panel.decimals, zoneName(), names.join()];
-      if (inputs.some((input, i) => input !== filled[i])) {
-        filled = inputs;
-        const shown = namedRows(result);
-        const list = shown.map((row, offset) => ({
-          values: names[offset] ? { ...row, deviceId: names[offset] } : row,
-          offset,
-          partition: 0,
-          time: 0,
-        }));
-        const format = panel.decimals === undefined ? undefined : numberFormat(panel, []);
-        table.show(list, typedColumns(columns, shown), '', format);
-      }
-      table.redraw(); // values turn stale
-      return table.node;
-    };
-  },
+  table: (_, signal, page) =>
+    onDemand(page, async () => {
+      const table = (await import('./dashboard-table.js')).tableBody(page);
+      return (panel, result, axis) => scrolling(panel, table(panel, result, axis));
+    }),
   alarms({ rule, severity, device, width = 6, height = 2 }, signal, _, result) {
     const filter = {
       ...(rule && { rule }),
@@ -293,10 +302,8 @@ const remarks = (warnings = []) =>
   );
 
 /** A panel with its own range shows only the end of the page's axis. @param {Panel} panel @param {Span} axis */
-const axisOf = ({ range }, { from, to }) => ({
-  from: range ? Math.max(from, to - span(range)) : from,
-  to,
-});
+const axisOf = ({ range }, axis) =>
+  range ? { from: Math.max(axis.from, axis.to - span(range)), to: axis.to } : axis;
 
 /**
  * Returns an object that draws the children of a panel's element, until `close` is called.
@@ -370,6 +377,7 @@ export function panelView(signal, page) {
         kind !== 'number' && kind !== 'gauge' && range && `last ${range}`,
         isOverTime(kind) && result?.soFar && 'last period so far',
         (kind === 'bar' || kind === 'table') && result?.soFar && !result.periods && 'so far',
+        beginningOf(result),
       ].filter(Boolean);
       return [
         h(

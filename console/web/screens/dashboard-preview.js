@@ -11,6 +11,8 @@ import { panelView } from './dashboard-panel.js';
 
 /** @typedef {import('../api').DashboardPanel} Panel */
 
+/** @typedef {Pick<import('../api').Dashboard, 'range' | 'timeZone'>} Settings */
+
 /** How long after the last change the query runs, in ms. */
 const TYPING = 300;
 
@@ -23,6 +25,7 @@ export function panelPreview(page, signal, arrived) {
   const view = panelView(signal, {
     name: page.name,
     zoom: () => {},
+    heading: page.heading,
     tiles: () => feed.data?.tiles,
     redraw: () => arrived(result()),
     preview: true,
@@ -33,27 +36,35 @@ export function panelPreview(page, signal, arrived) {
     followed = '';
   let followedKind = '',
     timer = 0;
+  /** What saving the panel would change in the dashboard. @type {Settings} */
+  let settings = {};
+  const dashboard = () => ({ ...page.dashboard, ...settings });
+  function query() {
+    const variables = [...page.query].filter(([name]) => name.startsWith('var-'));
+    return settings.range ? new URLSearchParams(variables) : page.query;
+  }
   const result = () => feed.data?.panels[0]?.result;
   signal.addEventListener('abort', () => clearTimeout(timer));
 
   return {
-    /** Runs the panel's query, unless it is already running. @param {Panel} panel */
-    run({ kind, sql, dialect, devices, range, by, device }) {
+    /** Runs the panel's query, unless it is already running. @param {Panel} panel @param {Settings} changed */
+    run({ kind, sql, dialect, devices, range, by, compare, device }, changed) {
+      settings = changed;
       // A panel without a query may still need the value of a variable.
       const panels =
-        sql || devices ? [{ id: 'preview', kind, sql, dialect, devices, range, by }] : [];
-      if (JSON.stringify(panels) === wanted || !(panels.length || device?.startsWith('@'))) return;
-      wanted = JSON.stringify(panels);
+        sql || devices ? [{ id: 'preview', kind, sql, dialect, devices, range, by, compare }] : [];
+      const next = JSON.stringify([panels, settings]);
+      if (next === wanted || !(panels.length || device?.startsWith('@'))) return;
+      wanted = next;
       clearTimeout(timer);
       timer = window.setTimeout(() => {
         // The result of another kind has another shape.
         if (kind !== followedKind) feed.data = null;
         [followed, followedKind] = [wanted, kind];
-        const { variables, timeZone } = page.dashboard;
-        const dashboard = { variables, timeZone, panels };
+        const { variables, timeZone } = dashboard();
         feed.follow('dashboard-preview', () => ({
-          ...dataRequest(page.query, page.dashboard),
-          dashboard,
+          ...dataRequest(query(), dashboard()),
+          dashboard: { variables, timeZone, panels },
         }));
       }, TYPING);
     },
@@ -68,7 +79,7 @@ export function panelPreview(page, signal, arrived) {
         return view.draw(
           withDevice(panel, page.query, feed.data),
           shown,
-          timeAxis(page.query, feed.data, page.dashboard),
+          timeAxis(query(), feed.data, dashboard()),
         );
       }
       const busy = queries && (feed.outdated || wanted !== followed);

@@ -2,6 +2,7 @@
 // its member `builder`, so that the form can be opened again.
 
 import { quoted, sqlQuoted } from '../base/format.js';
+import { MISSING, meterStep } from './dashboard-increase.js';
 import { isOverTime } from './dashboard-values.js';
 import { label, write } from './devices-fields.js';
 import { caption, describe } from './shared-types.js';
@@ -24,6 +25,12 @@ import { caption, describe } from './shared-types.js';
  * @property {Path} field what is aggregated
  * @property {Path} by the field that groups the rows; empty for none
  * @property {Type} byType
+ * @property {Path} [alsoBy] a second field that groups the rows
+ * @property {Type} [alsoByType]
+ * @property {'hour' | 'day' | 'month' | 'year'} [period] of each value. Without it, a chart chooses, and other kinds
+ *   have one value for the whole range.
+ * @property {number} [gap] for the increase of a counter, the longest gap between two readings in days
+ * @property {boolean} [compared] the panel has a comparison, which needs all groups of both periods
  * @property {boolean} lowest the lowest values come first
  * @property {Path[]} columns of a table without an aggregate
  * @property {Filter[]} filters
@@ -49,6 +56,7 @@ export const aggregates = {
   min: 'Minimum',
   max: 'Maximum',
   sum: 'Sum',
+  increase: 'Increase of a counter',
   last: 'Last value',
   count: 'Count',
   none: 'Single rows',
@@ -145,6 +153,9 @@ function condition({ field, type, test, value }, dialect) {
 /** Returns the name of a field for people. @param {Path} path */
 export const fieldName = (path) => (path[0] === TWIN ? path[path.length - 1] : label(path));
 
+/** @param {string[]} path */
+export const pathText = (path) => label(path[0] === TWIN ? path.slice(1) : path);
+
 /** @param {Form} form @param {Path} path */
 const descriptionOf = ({ described = {} }, path) =>
   Object.hasOwn(described, label(path)) ? described[label(path)] : {};
@@ -158,7 +169,14 @@ export const unitOf = (form, field = form.field) =>
 
 /** Copies the labels and units of a form's fields into the form. @param {Form} form @param {import('../api').TypeSummary[]} types */
 export function describeFields(form, types) {
-  const all = [form.field, form.by, form.second ?? [], form.state ?? [], ...form.columns]
+  const all = [
+    form.field,
+    form.by,
+    form.alsoBy ?? [],
+    form.second ?? [],
+    form.state ?? [],
+    ...form.columns,
+  ]
     .map((path) => /** @type {const} */ ([label(path), describe(types, path)]))
     .filter(([, d]) => !form.topic && (d.label || d.unit));
   form.described = all.length ? Object.fromEntries(all) : undefined;
@@ -191,9 +209,19 @@ function devicesQuery(kind, { filters, point = [] }) {
   return { devices: `SELECT deviceId, ${position}\nFROM devices\nWHERE ${where}` };
 }
 
+/** Returns the fields that group the rows, with their types. @param {Panel['kind']} kind @param {Form} form */
+function groupsOf(kind, { by, byType, alsoBy = [], alsoByType = 'text', source }) {
+  if (isSingle(kind) || !by.length) return [];
+  const first = { path: by, type: byType };
+  // A device query groups by one field.
+  const hasSecond = alsoBy.length && source !== 'latest' && label(alsoBy) !== label(by);
+  return hasSecond ? [first, { path: alsoBy, type: alsoByType }] : [first];
+}
+
 /** Returns the name of the column on the second axis, or ''. @param {Panel['kind']} kind @param {Form} form */
 export function secondColumn(kind, form) {
   const { second = [], aggregate, field, by } = form;
+  if (aggregate === 'increase') return '';
   if (!second.length || (kind !== 'timeseries' && kind !== 'columns')) return '';
   const name = fieldLabel(form, second);
   const taken = [
@@ -219,7 +247,10 @@ export function queryOf(kind, form) {
   const [aggregate, subject] =
     kind === 'states' ? ['last', form.state ?? []] : [form.aggregate, form.field];
   const latest = source === 'latest',
-    dialect = latest ? deviceQuery : form.datedTags ? datedSql : sql;
+    isIncrease = aggregate === 'increase';
+  const dialect = latest ? deviceQuery : form.datedTags || isIncrease ? datedSql : sql;
+  const meters = isIncrease ? meterStep(form, dialect.field) : null;
+  const keyOf = meters?.column ?? dialect.field;
   const [names, columns, groups] = /** @type {string[][]} */ ([[], [], []]);
   /** Adds a column under a name that no other column has. @param {string} expression @param {string} wanted */
   function select(expression, wanted) {
@@ -235,7 +266,11 @@ export function queryOf(kind, form) {
   // Other kinds of panels show the unit themselves.
   const heading = (/** @type {Path} */ path) =>
     kind === 'table' ? caption(descriptionOf(form, path), fieldName(path)) : fieldLabel(form, path);
-  const conditions = form.filters.map((f) => condition(f, dialect)).filter(Boolean);
+  const filters = form.filters.filter((f) => condition(f, dialect));
+  const afterStep = meters ? filters.filter((f) => f.field[0] === TWIN) : [];
+  const conditions = filters
+    .filter((f) => !afterStep.includes(f))
+    .map((f) => condition(f, dialect));
   /** @param {string} how a key of `aggregates` @param {Path} path */
   function calculated(how, path) {
     const cast =
@@ -254,21 +289,20 @@ export function queryOf(kind, form) {
     [top, order] = latest ? ['TOP 500 ', 'deviceId'] : ['TOP 100 ', `${time} DESC`];
   } else {
     if (aggregate !== 'count' && !subject.length) return null;
-    if (isOverTime(kind)) select('System.Timestamp()', 'time');
-    if (!isSingle(kind) && form.by.length) {
-      const by = dialect.field(form.by);
+    const period = kind === 'states' ? undefined : form.period;
+    const hasWindows = isOverTime(kind) || period;
+    if (hasWindows) select('System.Timestamp()', 'time');
+    for (const { path, type } of groupsOf(kind, form)) {
+      const by = keyOf(path);
       groups.push(by);
       // A numeric column would be drawn as a value, and not as the name of a group.
-      select(
-        form.byType === 'text' || latest ? by : `CAST(${by} AS nvarchar(max))`,
-        heading(form.by),
-      );
+      select(type === 'text' || latest ? by : `CAST(${by} AS nvarchar(max))`, heading(path));
     }
     let value;
     const second = secondColumn(kind, form) ? form.second : undefined;
     if (aggregate === 'count') value = select(dialect.count, rowsName(form));
     else {
-      value = select(calculated(aggregate, subject), heading(subject));
+      value = select(meters ? 'SUM(used)' : calculated(aggregate, subject), heading(subject));
       const present = dialect.present(dialect.field(subject));
       conditions.push(
         second ? `(${present} OR ${dialect.present(dialect.field(second))})` : present,
@@ -280,17 +314,23 @@ export function queryOf(kind, form) {
         calculated(['count', 'sum'].includes(aggregate) ? 'avg' : aggregate, second),
         secondColumn(kind, form),
       );
-    if (isOverTime(kind)) groups.push('TumblingWindow(second, @bucket)');
+    if (hasWindows) groups.push(`TumblingWindow(${period ? `${period}, 1` : 'second, @bucket'})`);
     else if (groups.length) {
-      top = kind === 'bar' ? 'TOP 20 ' : 'TOP 500 ';
+      if (!form.compared && !meters) top = kind === 'bar' ? 'TOP 20 ' : 'TOP 500 ';
       order = `${latest ? value : columns.length} ${form.lowest ? 'ASC' : 'DESC'}`;
     }
+    if (meters) columns.push(MISSING);
   }
 
+  const where = meters
+    ? afterStep.map((f) => condition(f, { ...dialect, field: keyOf }))
+    : conditions;
+  const table = source === 'topic' ? bracketed(form.topic) : 'devices';
   const text = [
+    meters?.text(calculated(aggregate, subject), conditions),
     `SELECT ${top}${columns.join(', ')}`,
-    `FROM ${source === 'topic' ? bracketed(form.topic) : 'devices'}`,
-    conditions.length > 0 && `WHERE ${conditions.join(' AND ')}`,
+    `FROM ${meters ? 'meters' : table}`,
+    where.length > 0 && `WHERE ${where.join(' AND ')}`,
     groups.length > 0 && `GROUP BY ${groups.join(', ')}`,
     order && `ORDER BY ${order}`,
   ]
@@ -301,19 +341,28 @@ export function queryOf(kind, form) {
 
 /** Returns a title that says what a form computes. @param {Panel['kind']} kind @param {Form} form */
 export function titleOf(kind, form) {
-  const { aggregate, field, by, source } = form;
+  const { aggregate, field, period, source } = form;
   if (kind === 'alarms') return 'Active alarms';
   if (kind === 'map') return 'Map';
   if (kind === 'states')
     return fieldLabel(form, form.state ?? []).replace(/^./, (c) => c.toUpperCase()) || 'States';
   if (aggregate === 'none')
     return source === 'latest' ? 'Latest values' : `Newest ${rowsName(form)}`;
+
+  const name = fieldLabel(form, field);
   const value =
-    aggregate === 'count'
-      ? `Number of ${rowsName(form)}`
-      : `${{ last: 'Last', sum: 'Total' }[aggregate] ?? aggregates[aggregate]} ${fieldLabel(form, field)}`;
-  if (isSingle(kind) || !by.length) return value;
-  return `${value} by ${isDevice(by) ? 'device' : fieldLabel(form, by)}`;
+    {
+      count: `Number of ${rowsName(form)}`,
+      increase: `${name.replace(/^./, (c) => c.toUpperCase())} consumption`,
+      last: `Last ${name}`,
+      sum: `Total ${name}`,
+    }[aggregate] ?? `${aggregates[aggregate]} ${name}`;
+  const groups = groupsOf(kind, form).map(({ path }) =>
+    isDevice(path) ? 'device' : fieldLabel(form, path),
+  );
+  return [value, period && `per ${period}`, groups.length && `by ${groups.join(' and ')}`]
+    .filter(Boolean)
+    .join(' ');
 }
 
 /** Returns the form of a panel, or null if its query was written or changed by hand. @param {Panel} panel */

@@ -1,18 +1,19 @@
 // The chart of a time series panel. A press on a name in the legend shows only that line.
 
 import { count } from '../base/format.js';
-import { deviceText } from '../base/labels.js';
 import { h } from '../base/nodes.js';
-import { periodsOf } from './dashboard-periods.js';
+import { comparedName } from './dashboard-compare.js';
+import { shortName } from './dashboard-names.js';
+import { nameInRange, periodsOf } from './dashboard-periods.js';
 import { levelAt, numberFormat, withUnit } from './dashboard-values.js';
 import { resultChart } from './result-chart.js';
 import { MOST_LINES } from './result-choice.js';
 import { groupName } from './result-groups.js';
-import { periodName, periodTicks } from './result-periods.js';
+import { periodTicks } from './result-periods.js';
 
 /** @typedef {import('../api').DashboardPanel} Panel */
 /** @typedef {import('../api').DashboardResult} Result */
-/** @typedef {{ from: number, to: number }} Span */
+/** @typedef {{ from: number, to: number, start?: number }} Span start is that of the range, if the axis begins later */
 
 /** When the colours run out, the lines differ by their dashes. */
 const DASHES = [undefined, '6 4', '1 4'];
@@ -22,19 +23,26 @@ const SHORT = 30_000;
 /** A line has the point for a window of readings at its end, unless the window is at least this long. */
 const DAY = 86_400_000;
 
-/** Adds their labels to the IDs of devices in the name of a series. @param {Panel} panel @param {string} name */
-export const seriesName = ({ sql = '' }, name) =>
-  groupName(
-    /deviceId/i.test(sql)
-      ? name
-          .split(' · ')
-          .map((part) => deviceText(part))
-          .join(' · ')
-      : name,
+/**
+ * Returns the name of a series with the labels of its devices.
+ * @param {Panel} panel @param {string} name @param {string[]} [all] the names of all series
+ */
+export function seriesName({ sql = '' }, name, all = []) {
+  if (!/deviceId/i.test(sql)) return groupName(name);
+  const parts = (/** @type {string} */ text) => text.split(' · ');
+  const others = all.flatMap(parts);
+  return groupName(
+    parts(name)
+      .map((part) => shortName(part, others))
+      .join(' · '),
   );
+}
 
-/** @param {AbortSignal} signal @param {(from: number, to: number) => void} zoom */
-export function seriesChart(signal, zoom) {
+/** @param {string} colour */
+export const pale = (colour) => `color-mix(in srgb, ${colour} 45%, var(--sheet))`;
+
+/** @param {AbortSignal} signal @param {import('./dashboard-panel.js').Surroundings} page */
+export function seriesChart(signal, { zoom, heading }) {
   const chart = resultChart({ signal, zoom });
   /** The name of the only line that is shown. @type {string | null} */
   let only = null;
@@ -70,13 +78,37 @@ export function seriesChart(signal, zoom) {
         max: value,
       };
     };
-    const lines = series.map(({ name, values }, i) => ({
-      name: seriesName(panel, name),
+    const pointsOf = (/** @type {(number | null)[]} */ values) =>
+      values.slice(0, length).flatMap((v, n) => (v === null ? [] : point(n, v)));
+    /** The last part of a name is a column if the query gives that name to one. @param {string} name */
+    const titled = (name) =>
+      name.replace(/[^· ][^·]*$/, (last) =>
+        ['AS ', 'AS ['].some((as) => panel.sql?.includes(as + last)) ? heading(panel, last) : last,
+      );
+    const names = series.map((s) => s.name);
+    const lines = series.map(({ name, values, compared = [] }, i) => ({
+      name: seriesName(panel, titled(name), names),
       right: Boolean(secondAxis && ` · ${name}`.endsWith(` · ${secondAxis.column}`)),
       colour: `var(--series-${(i % MOST_LINES) + 1})`,
       dashes: DASHES[Math.floor(i / MOST_LINES)],
-      points: values.slice(0, length).flatMap((v, n) => (v === null ? [] : point(n, v))),
+      points: pointsOf(values),
+      compared: pointsOf(compared),
     }));
+    const compared = result.compared && comparedName(panel);
+    /** @param {(typeof lines)[0]} line */
+    const withEarlier = (line) =>
+      compared
+        ? [{ ...line, points: line.compared, colour: pale(line.colour), earlier: true }, line]
+        : line;
+    const earlierItem = () =>
+      h(
+        'li',
+        {
+          class: 'earlier',
+          style: { '--colour': pale(lines[1] ? 'var(--ink)' : lines[0].colour) },
+        },
+        lines[1] ? `Pale: ${compared?.toLowerCase()}` : compared,
+      );
     if (!lines.some((line) => line.name === only)) only = null;
     const format = numberFormat(
       panel,
@@ -108,7 +140,7 @@ export function seriesChart(signal, zoom) {
       ...axis,
       label: panel.title ?? 'Time series',
       step: bucketMs || Math.min(...spans.map(([start, end]) => end - start)),
-      names: periods?.map(periodName),
+      names: periods?.map((period) => nameInRange(panel, result, range, period)),
       ticks: periods ? periodTicks(periods, axis) : undefined,
       valueOf: (p) => p.sum,
       zero: columns,
@@ -122,10 +154,14 @@ export function seriesChart(signal, zoom) {
       openAfter: result.soFar?.from,
       min: panel.min,
       max: panel.max,
-      lines: lines.filter((line) => only === null || line.name === only),
+      lines: lines.filter((line) => only === null || line.name === only).flatMap(withEarlier),
+      compared,
       all: times.slice(0, length).map((_, n) => point(n, 0)),
       format: (v) => withUnit(panel, format(v)),
-      legend: () => (lines.length > 1 ? lines.map(legendItem) : []),
+      legend: () => [
+        ...(lines.length > 1 || compared ? lines.map(legendItem) : []),
+        ...(compared ? [earlierItem()] : []),
+      ],
       limits: panel.thresholds?.map((threshold) => {
         const { value } = threshold,
           { colour, word } = levelAt(threshold);

@@ -26,7 +26,7 @@ function age(present) {
 }
 
 /** Thresholds say nothing about a value that cannot be trusted.
- * @param {Panel & { soFar?: boolean }} panel with `soFar`, the value counts an open window
+ * @param {Panel & { soFar?: boolean, remark?: import('../base/nodes.js').Child }} panel with `soFar`, the value counts an open window
  * @param {number | string} value @param {Present} [present] of a latest value */
 export function singleValue(panel, value, present) {
   const isNumber = typeof value === 'number';
@@ -52,6 +52,7 @@ export function singleValue(panel, value, present) {
           h('span', {}, band(panel, value)),
         ),
       present && age(present),
+      panel.remark && h('p', { class: 'compared' }, panel.remark),
       panel.range && h('p', {}, `last ${panel.range}`),
       panel.soFar && h('p', {}, 'so far'),
     ),

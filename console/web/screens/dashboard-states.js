@@ -34,7 +34,11 @@ export function stateTimeline(panel, result, axis) {
 
   /** @param {(typeof strips)[0]} line */
   function strip({ name, all }) {
-    const text = seriesName(panel, name);
+    const text = seriesName(
+      panel,
+      name,
+      series.map((s) => s.name),
+    );
     return h(
       'li',
       { key: name },

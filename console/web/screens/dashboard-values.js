@@ -16,11 +16,11 @@ export const ranges = {
   '30d': '30 d',
 };
 
-/** The ranges that begin at midnight. @type {Record<string, string>} */
-export const calendarRanges = {
-  today: 'Today',
-  'this-month': 'This month',
-  'last-month': 'Last month',
+/** What a panel can be compared with. */
+export const comparisons = {
+  'previous-period': 'Previous period',
+  'previous-month': 'Previous month',
+  'previous-year': 'Previous year',
 };
 
 /** Reports whether a kind of panel has a time axis. @param {string} kind */

@@ -6,7 +6,7 @@
 import { amend, href } from '../base/address.js';
 import { Failure, get, now, path } from '../base/api.js';
 import { sentence } from '../base/editor.js';
-import { counted, ms, when, zoneName } from '../base/format.js';
+import { clock, counted, ms, when, zoneName } from '../base/format.js';
 import { keys } from '../base/keys.js';
 import { h } from '../base/nodes.js';
 import { badge, command, copy, empty, operand, problem, said, waiting } from '../base/parts.js';
@@ -15,15 +15,17 @@ import { view } from '../base/state.js';
 import { chosenRange, dataRequest, rangeButtons, timeAxis } from './dashboard-choice.js';
 import { valueOf, variableControl, withDevice } from './dashboard-choice.js';
 import { dataFeed } from './dashboard-data.js';
+import { layout } from './dashboard-layout.js';
+import { columnHeading } from './dashboard-names.js';
 import { panelView } from './dashboard-panel.js';
 import { panelPreview } from './dashboard-preview.js';
 import { startButton } from './dashboard-start.js';
-import { calendarRanges } from './dashboard-values.js';
 import { wallMode } from './dashboard-wall.js';
 import { showZone } from './dashboard-zone.js';
-import { linksButton } from './resource-links.js';
-import { fixed } from './result-choice.js';
+import { calendarRanges, fixed, isLive } from './result-choice.js';
 import { rangeForm } from './result-controls.js';
+import { dayName, periodName } from './result-periods.js';
+import { loadTypes } from './shared-types.js';
 
 /** @typedef {import('../api').Dashboard} Dashboard */
 /** @typedef {import('../api').DashboardPanel} Panel */
@@ -35,6 +37,8 @@ import { rangeForm } from './result-controls.js';
  * @property {Dashboard} dashboard the newest version that the page knows
  * @property {(dashboard: Dashboard) => void} take shows another version
  * @property {() => void} redraw
+ * @property {() => string} range the chosen range, or '' if it is fixed
+ * @property {import('./dashboard-panel.js').Surroundings['heading']} heading
  * @property {(signal: AbortSignal, arrived: Parameters<typeof panelPreview>[2]) => ReturnType<typeof panelPreview>} preview
  */
 
@@ -55,9 +59,11 @@ export async function open(page, { id: name, query }, signal) {
   };
   page.append(heading(), waiting('Loading the dashboard'));
   const read = () => get(path`dashboards/${name}`, { signal });
-  const [dashboard, builderModule] = await Promise.all([
+  const [dashboard, builderModule, links, types] = await Promise.all([
     read().catch((e) => (isNotFound(e) ? null : Promise.reject(e))),
     may('put_dashboard') ? import('./builder.js') : null,
+    may('get_resource') ? import('./resource-links.js') : null,
+    loadTypes(signal),
   ]);
   if (signal.aborted) return;
   if (!dashboard) {
@@ -74,6 +80,8 @@ export async function open(page, { id: name, query }, signal) {
     dashboard,
     take,
     redraw: () => redraw(),
+    range: () => chosenRange(query, ctx.dashboard).last,
+    heading: (panel, column, withUnit) => columnHeading(types, panel, column, withUnit),
     preview: (until, arrived) => panelPreview(ctx, until, arrived),
   };
   /** @type {Map<string | undefined, ReturnType<typeof panelView>>} */
@@ -86,6 +94,7 @@ export async function open(page, { id: name, query }, signal) {
     name,
     zoom: (from, to) => change(fixed(from, to), true),
     redraw: ctx.redraw,
+    heading: ctx.heading,
     tiles: () => feed.data?.tiles,
     download: () => (wall.isOn() ? undefined : download),
   };
@@ -93,6 +102,7 @@ export async function open(page, { id: name, query }, signal) {
   const builder = builderModule?.builder(ctx);
   /** The controls that edit. A wall display has none. */
   const tools = () => (wall.isOn() ? undefined : builder);
+  const isEditing = () => Boolean(tools()) && query.get('do') === 'edit';
   const zoneNote = () => ctx.dashboard.timeZone && `Times in ${zoneName()}`;
 
   const redraw = view(page, signal, () => {
@@ -102,7 +112,7 @@ export async function open(page, { id: name, query }, signal) {
     return [
       h(
         'div',
-        { class: 'title' },
+        { class: isEditing() ? 'title editing' : 'title' },
         h('h1', {}, title),
         status(),
         h('span', {}, wall.isOn() ? summary() : description),
@@ -111,6 +121,7 @@ export async function open(page, { id: name, query }, signal) {
           { class: 'end' },
           !wall.isOn() && startButton(name, query),
           !wall.isOn() && h('button', { type: 'button', click: copyLink }, 'Copy link'),
+          !wall.isOn() && h('button', { type: 'button', click: () => print() }, 'Print'),
           h(
             'button',
             { type: 'button', click: () => wall.set(!wall.isOn()) },
@@ -119,6 +130,7 @@ export async function open(page, { id: name, query }, signal) {
           tools()?.buttons(),
         ),
       ),
+      h('p', { class: 'on-paper' }, scope()),
       !wall.isOn() && [controls(), !range.last && rangeForm(range, change)],
       trouble(),
       tools()?.notices(),
@@ -144,15 +156,14 @@ export async function open(page, { id: name, query }, signal) {
             `This page leaves out ${counted(hiddenPanels, 'panel')} whose data you may not read.`,
           )
         : null,
-      !wall.isOn() && linksButton('dashboard', name),
+      !wall.isOn() && links?.linksButton('dashboard', name),
       !wall.isOn() && command('dashboard', 'export', operand(name)),
     ];
   });
 
   function status() {
     if (feed.error) return feed.data && badge('warn', 'Not up to date');
-    const { last } = chosenRange(query, ctx.dashboard);
-    return last && last !== 'last-month' && badge('good', 'Live');
+    return isLive(ctx.range()) && badge('good', 'Live');
   }
 
   /** @type {import('./dashboard-panel.js').Download} */
@@ -165,15 +176,31 @@ export async function open(page, { id: name, query }, signal) {
     }
   }
 
+  const chosenValues = () =>
+    (ctx.dashboard.variables ?? []).map(
+      (v) => `${v.label || v.name}: ${valueOf(v.name, query, feed.data) || 'All'}`,
+    );
+
+  /** Says what a printed page covers. Paper outlives a name such as “Last month”, so it has the dates. */
+  function scope() {
+    if (!feed.data) return '';
+    const range = [ms(feed.data.from), ms(feed.data.to)];
+    const moment = (/** @type {number} */ t) => `${dayName(t)} ${clock(t).slice(0, 5)}`;
+    const hasDays = range.every((t) => clock(t) === '00:00:00');
+    return [
+      hasDays ? periodName(range) : range.map(moment).join(' to '),
+      ...chosenValues(),
+      `Time zone ${zoneName()}`,
+      `As of ${moment(feed.at)}`,
+    ].join(' · ');
+  }
+
   /** Says in words what the controls would show. */
   function summary() {
     const { last, from, to } = chosenRange(query, ctx.dashboard);
-    const values = (ctx.dashboard.variables ?? []).map(
-      (v) => `${v.label || v.name}: ${valueOf(v.name, query, feed.data) || 'All'}`,
-    );
     return [
       last ? (calendarRanges[last] ?? `Last ${last}`) : `${when(from)} to ${when(to)}`,
-      ...values,
+      ...chosenValues(),
       zoneNote(),
     ]
       .filter(Boolean)
@@ -213,7 +240,10 @@ export async function open(page, { id: name, query }, signal) {
   function tiles() {
     const axis = timeAxis(query, feed.data, ctx.dashboard);
     if (feed.error && !feed.data) return null;
-    return ctx.dashboard.panels.map((panel) => {
+    // The editor shows the stored sizes, so that a panel follows its corner.
+    const boxes = isEditing() ? [] : layout(ctx.dashboard.panels);
+    return ctx.dashboard.panels.map((panel, i) => {
+      const box = boxes[i];
       const { id, kind, title, width = 6, height = 2 } = panel;
       const one = views.get(id) ?? panelView(signal, surroundings);
       views.set(id, one);
@@ -223,7 +253,13 @@ export async function open(page, { id: name, query }, signal) {
           key: id,
           class: `sheet tile ${kind}-tile${kind === 'number' && width <= 4 ? ' half' : ''}`,
           'aria-label': title || id,
-          style: { '--width': width, '--height': height },
+          style: {
+            '--width': width,
+            '--height': height,
+            ...(box && {
+              '--area': `${box.y + 1} / ${box.x + 1} / span ${box.height} / span ${box.width}`,
+            }),
+          },
           ...tools()?.tileAttributes(panel),
         },
         one.draw(

@@ -1,6 +1,6 @@
 // Chooses round values for the axes of the result chart.
 
-import { wall, when, zoneOffset } from '../base/format.js';
+import { dayOf, fromWall, iso, wall, when, zoneOffset } from '../base/format.js';
 
 const MINUTE = 60_000,
   HOUR = 60 * MINUTE,
@@ -9,7 +9,7 @@ const TIME_STEPS = [
   ...[1, 10, 100, 500, 1000, 2000, 5000, 10_000, 15_000, 30_000],
   ...[1, 2, 5, 10, 15, 30].map((n) => n * MINUTE),
   ...[1, 2, 3, 6, 12].map((n) => n * HOUR),
-  ...[1, 2, 7, 14, 28].map((n) => n * DAY),
+  ...[1, 2, 7, 14].map((n) => n * DAY),
 ];
 
 /**
@@ -50,7 +50,8 @@ function valueTicks(low, high, steps) {
  */
 export function timeTicks(from, to, most) {
   const rough = (to - from) / most;
-  const step = TIME_STEPS.find((s) => s >= rough) ?? Math.ceil(rough / DAY) * DAY;
+  const step = TIME_STEPS.find((s) => s >= rough);
+  if (!step) return monthTicks(from, to, rough / (30.5 * DAY));
   const ticks = [];
   for (
     let local = Math.ceil((from + zoneOffset(from)) / step) * step;
@@ -64,16 +65,27 @@ export function timeTicks(from, to, most) {
   return ticks;
 }
 
+/** Returns the starts of months or years. @param {number} from @param {number} to @param {number} least months between two ticks */
+function monthTicks(from, to, least) {
+  const step = [1, 2, 3, 6].find((months) => months >= least) ?? 12 * Math.ceil(least / 12);
+  const year = Number(wall(from).slice(0, 4));
+  const ticks = [];
+  for (let month = 0; ; month += step) {
+    const at = fromWall(iso(Date.UTC(year, month)).slice(0, 10));
+    if (!(at <= to)) return ticks;
+    // Seen from the year 1, a date has its year.
+    const words = dayOf(at, -6e13).split(' ');
+    if (at >= from) ticks.push({ at, label: words.slice(step < 12 ? 1 : 2).join(' ') });
+  }
+}
+
 /** @param {number} at @param {number} step */
 function label(at, step) {
   const time = wall(at).split('T')[1] ?? '';
   // Seen from another day, `when` begins with the day and the month.
   if (step >= DAY || time === '00:00:00.000')
-    return (
-      when(at, at - DAY)
-        .split(' ')
-        .slice(0, 2)
-        .join(' ') + (step > 28 * DAY ? ` ${wall(at).slice(0, 4)}` : '')
-    );
+    return when(at, at - DAY)
+      .split(' ', 2)
+      .join(' ');
   return time.slice(0, step >= MINUTE ? 5 : step >= 1000 ? 8 : 12);
 }

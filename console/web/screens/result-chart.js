@@ -5,14 +5,15 @@
 // and needs text that the user can read in detail, so it is SVG.
 
 import { counted, when } from '../base/format.js';
-import { h, keep, s } from '../base/nodes.js';
+import { draw, h, keep, s } from '../base/nodes.js';
 import { view } from '../base/state.js';
 import { timeTicks, valueAxis } from './result-axes.js';
 import { doubtLegend, doubtMarks, doubtText } from './result-doubts.js';
 import { formatFor } from './result-numbers.js';
 
 /** @typedef {import('../api').SeriesPoint} Point */
-/** @typedef {{ name: string, colour: string, points: Point[], dashes?: string, right?: boolean }} Line */
+/** @typedef {{ name: string, colour: string, points: Point[], dashes?: string, right?: boolean, earlier?: boolean }} Line
+ *   With `earlier`, the line has the compared values of the line with the same name. */
 /**
  * @typedef {object} Picture
  * @property {string} label what the values are
@@ -34,6 +35,7 @@ import { formatFor } from './result-numbers.js';
  * @property {(most: number) => { at: number, label: string }[]} [ticks] replaces the labels of the time axis
  * @property {() => HTMLElement[]} [legend] replaces the legend's items
  * @property {import('../api').DoubtfulPeriod[]} [doubts] the periods to mark
+ * @property {string} [compared] the name of the period that the lines with `earlier` have
  * @property {number} [openAfter] the points that end after this time are those of open windows
  */
 
@@ -132,7 +134,7 @@ export function resultChart({ signal, zoom }) {
     const start = (/** @type {Point} */ q) =>
       x(timeOf(q)) + (all.indexOf(line) - all.length / 2) * size;
     return line.points
-      .filter((q) => isOpen(p, q) === open)
+      .filter((q) => (isOpen(p, q) && !line.earlier) === open)
       .map(
         (q) =>
           `M${start(q).toFixed(1)} ${y(0)}V${y(p.valueOf(q)).toFixed(1)}h${Math.max(size - 0.5, 1).toFixed(1)}V${y(0)}Z`,
@@ -179,6 +181,7 @@ export function resultChart({ signal, zoom }) {
       {
         width,
         height,
+        viewBox: `0 0 ${width} ${height}`,
         role: 'img',
         'aria-label': `${p.label}, from ${when(p.from)} to ${when(p.to)}`,
       },
@@ -249,7 +252,7 @@ export function resultChart({ signal, zoom }) {
 
     return s(
       'g',
-      { key: line.name, class: 'line', style: { '--colour': line.colour } },
+      { key: `${line.earlier} ${line.name}`, class: 'line', style: { '--colour': line.colour } },
       s('path', { 'stroke-dasharray': line.dashes, d: through(parts.map(closed)) }),
       s('path', { class: 'dots', d: dots.map((point) => `M${at(point)}h0`).join('') }),
       open.length > 0 && s('path', { class: 'so-far', d: through(tails) }),
@@ -290,6 +293,12 @@ export function resultChart({ signal, zoom }) {
       .sort((a, b) => b.v - a.v);
     const format =
       p.format ?? formatFor([...found.map((f) => f.v), ...(p.band ? [all.min, all.max] : [])]);
+    /** @param {Line} line @param {boolean} earlier */
+    const valueText = ({ name, right }, earlier) => {
+      const one = found.find(({ l }) => l.name === name && Boolean(l.earlier) === earlier);
+      return one ? ((right && p.right?.format) || format)(one.v) : '–';
+    };
+    const listed = p.compared ? p.lines.filter((l) => !l.earlier) : found.map(({ l }) => l);
     const at = x(timeOf(all)),
       [start, end] = [when(all.first), when(all.last)];
     return [
@@ -313,14 +322,16 @@ export function resultChart({ signal, zoom }) {
           {},
           h('b', {}, p.names?.[place] ?? (start === end ? start : `${start} – ${end}`)),
           isOpen(p, all) && h('span', {}, 'so far'),
+          p.compared && h('span', {}, p.compared),
           all.count > 0 && h('span', {}, counted(all.count, 'row')),
         ),
-        found.map(({ l, v }) =>
+        listed.map((l) =>
           h(
             'p',
             { style: { '--colour': l.colour } },
             h('span', { class: 'name' }, l.name),
-            h('b', {}, ((l.right && p.right?.format) || format)(v)),
+            h('b', {}, valueText(l, false)),
+            p.compared && h('span', { class: 'earlier' }, valueText(l, true)),
           ),
         ),
         p.band &&
@@ -382,6 +393,12 @@ export function resultChart({ signal, zoom }) {
     redraw();
   });
   size.observe(area);
+  // Paper has another width, and printing does not wait for the next frame.
+  const fitPaper = () => {
+    [width, height] = [area.clientWidth, area.clientHeight];
+    draw(plot, () => picture && width > 0 && layers(picture));
+  };
+  matchMedia('print').addEventListener('change', fitPaper, { signal });
   signal.addEventListener('abort', () => size.disconnect(), { once: true });
 
   return {

@@ -7,12 +7,12 @@
 //   band       0 hides the range of the values behind the lines
 //   time       the column with the time of a row, or * for the end of its window, or else its arrival
 //   versions   all includes the rows that were replaced or withdrawn
-//   last       a live range that ends now, such as 15m, or all
+//   last       a live range that ends now, such as 15m, a calendar range such as last-year, or all
 //   from, to   a fixed range
 //
 // A missing parameter gets a default that follows from the topic's columns.
 
-import { iso, ms, span } from '../base/format.js';
+import { fromWall, iso, ms, span, wall } from '../base/format.js';
 
 /** @typedef {{ name: string, type: string }} Column */
 /** @typedef {ReturnType<typeof choiceOf>} Choice */
@@ -25,12 +25,21 @@ export const MOST_LINES = 8;
 
 /** @type {Record<string, string>} */
 export const statistics = { avg: 'Average', min: 'Minimum', max: 'Maximum', sum: 'Sum' };
+/** The ranges that begin at midnight. @type {Record<string, string>} */
+export const calendarRanges = {
+  today: 'Today',
+  'this-month': 'This month',
+  'last-month': 'Last month',
+  'this-year': 'This year',
+  'last-year': 'Last year',
+};
 export const presets = {
   '15m': '15 min',
   '1h': '1 h',
   '6h': '6 h',
   '24h': '24 h',
   '7d': '7 d',
+  ...calendarRanges,
   all: 'All',
 };
 
@@ -61,9 +70,10 @@ export function rangeChoice(query, usual) {
   const last = query.get('last') ?? '',
     from = ms(query.get('from')),
     to = ms(query.get('to'));
+  const isValid = last === 'all' || Object.hasOwn(calendarRanges, last) || span(last) > 0;
   return {
     /** Empty for a fixed range. */
-    last: from < to ? '' : last === 'all' || span(last) > 0 ? last : usual,
+    last: from < to ? '' : isValid ? last : usual,
     from,
     to,
   };
@@ -80,11 +90,38 @@ function groupsOf(text) {
   }
 }
 
+/** Reports whether a range ends now, and so gets new data. @param {string} last */
+export const isLive = (last) => Boolean(last) && !last.startsWith('last-');
+
+/** Returns the limits of a calendar range in the zone that the page shows. @param {string} name @param {number} now */
+function calendarRange(name, now) {
+  const [year, month, day] = wall(now).slice(0, 10).split('-').map(Number);
+  const midnight = (/** @type {number} */ m, d = 1) =>
+    fromWall(iso(Date.UTC(year, m - 1, d)).slice(0, 10));
+
+  if (name === 'today') return { from: midnight(month, day), to: now };
+  const [first, months] = name.endsWith('year') ? [1, 12] : [month, 1];
+  return isLive(name)
+    ? { from: midnight(first), to: now }
+    : { from: midnight(first - months), to: midnight(first) };
+}
+
 /** Returns the limits of the chosen range, which are NaN for all rows. @param {Range} choice @param {number} now */
 export function rangeOf({ last, from, to }, now) {
   const end = Math.ceil(now / 1000) * 1000;
   if (last === 'all') return { from: NaN, to: NaN };
+  if (Object.hasOwn(calendarRanges, last)) return calendarRange(last, end);
   return last ? { from: end - span(last), to: end } : { from, to };
+}
+
+/** Returns the chosen range as the node takes it. @param {Range} choice @param {number} now */
+export function rangeRequest(choice, now) {
+  const { last } = choice;
+  if (last && !Object.hasOwn(calendarRanges, last))
+    return { from: last === 'all' ? 'start' : last, to: 'now' };
+
+  const { from, to } = rangeOf(choice, now);
+  return { from: iso(from), to: isLive(last) ? 'now' : iso(to) };
 }
 
 /** Returns the parameters of the address for a fixed range. @param {number} from @param {number} to */

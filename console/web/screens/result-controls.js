@@ -51,7 +51,7 @@ export function columnControls(choice, columns, example, change) {
       ),
     );
   const named = (/** @type {(c: Column) => boolean} */ fits) =>
-    columns.filter(fits).map((c) => [c.name, c.name]);
+    columns.filter(fits).map((c) => [c.name, c.name === 'deviceId' ? 'Device' : c.name]);
   return h(
     'div',
     { class: 'columns' },
@@ -70,31 +70,39 @@ export function columnControls(choice, columns, example, change) {
 
 /** @param {{ last: string }} choice @param {{ from: number, to: number }} range the range that the chart shows @param {Change} change @param {Record<string, string>} [offered] the texts of the presets */
 export function rangeControls(choice, range, change, offered = presets) {
-  return h(
-    'div',
-    { class: 'picks', role: 'group', 'aria-label': 'Time range' },
-    Object.entries(offered).map(([last, text]) =>
-      h(
-        'button',
-        {
-          type: 'button',
-          'aria-pressed': last === choice.last,
-          click: () => change({ last, from: null, to: null }),
-        },
-        text,
-      ),
-    ),
+  const all = [...Object.entries(offered), ['', 'Fixed']];
+  const choose = (/** @type {string} */ last) =>
+    change(last ? { last, from: null, to: null } : fixed(range.from, range.to));
+
+  const buttons = all.map(([last, text]) =>
     h(
       'button',
       {
         type: 'button',
-        'aria-pressed': !choice.last,
-        title: 'Enter a start and an end',
-        click: () => change(fixed(range.from, range.to)),
+        'aria-pressed': last === choice.last,
+        title: last ? null : 'Enter a start and an end',
+        click: () => choose(last),
       },
-      'Fixed',
+      text,
     ),
   );
+
+  // On a phone, the buttons would fill several lines, so it has a menu instead.
+  const menu = h(
+    'select',
+    {
+      class: 'range-menu',
+      'aria-label': 'Time range',
+      value: choice.last,
+      input: (e) => e.stopPropagation(),
+      change: (e) => choose(e.currentTarget.value),
+    },
+    all.map(([value, text]) => h('option', { key: value, value }, text)),
+  );
+  return [
+    h('div', { class: 'picks ranges', role: 'group', 'aria-label': 'Time range' }, buttons),
+    menu,
+  ];
 }
 
 /** The fields for the start and the end of a range. @param {{ from: number, to: number }} range */

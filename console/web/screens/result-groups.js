@@ -3,8 +3,10 @@
 // Address: `find` filters the list, and `sort` orders it.
 
 import { count, counted } from '../base/format.js';
+import { deviceText } from '../base/labels.js';
 import { h } from '../base/nodes.js';
 import { MOST_LINES, NONE } from './result-choice.js';
+import { inWords } from './result-names.js';
 import { formatFor } from './result-numbers.js';
 
 const orders = { name: 'By name', highest: 'Highest first', lowest: 'Lowest first' };
@@ -45,7 +47,7 @@ export function groupList({ series, choice, query, colours, change }) {
   /** @param {import('../api').TopicSeries['groups'][0]} g */
   function row(g) {
     const on = chosen.includes(g.group),
-      name = groupName(g.group);
+      name = groupName(choice.by === 'deviceId' ? deviceText(g.group) : g.group);
     // When all lines are taken, the group replaces the group that was chosen first.
     const toggle = () =>
       choose(
@@ -62,7 +64,7 @@ export function groupList({ series, choice, query, colours, change }) {
           {},
           h(
             'label',
-            { class: 'm', title: name },
+            { title: name },
             h('input', {
               type: 'checkbox',
               checked: on,
@@ -80,7 +82,7 @@ export function groupList({ series, choice, query, colours, change }) {
         ),
       ),
       (counts ? [count(g.count)] : [g.min, g.max].map(format)).map((text) =>
-        h('td', { class: 'n m' }, text),
+        h('td', { class: 'n' }, text),
       ),
     );
   }
@@ -121,7 +123,7 @@ export function groupList({ series, choice, query, colours, change }) {
               h(
                 'tr',
                 {},
-                h('th', { class: 'name' }, choice.by),
+                h('th', { class: 'name' }, inWords(choice.by)),
                 (counts ? ['Rows'] : ['Min', 'Max']).map((title) => h('th', { class: 'n' }, title)),
               ),
             ),

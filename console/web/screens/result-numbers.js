@@ -13,8 +13,10 @@ const formats = [];
 export function formatFor(numbers, usual = 2) {
   const smallest = numbers.reduce((least, n) => (n ? Math.min(least, Math.abs(n)) : least), 1);
   const most = Math.min(Math.max(usual, 2 - Math.floor(Math.log10(smallest))), Math.max(usual, 6));
+  // The differences of a counter's readings have rounding errors far behind the last decimal.
+  const exact = (/** @type {number} */ n) => Number(Number(n.toPrecision(14)).toFixed(most + 4));
   const needsMore = (/** @type {number} */ decimals) =>
-    numbers.some((n) => n % 1 && Number(n.toFixed(decimals)) !== Number(n.toPrecision(14)));
+    numbers.some((n) => n % 1 && Number(n.toFixed(decimals)) !== exact(n));
   let decimals = 0;
   while (decimals < most && needsMore(decimals)) decimals++;
   const format = (formats[decimals] ??= new Intl.NumberFormat('en-US', {

@@ -1,18 +1,18 @@
 // The newest rows of the chosen range, with one table column for each column of the topic.
 
 import { iso, json, ms, wall } from '../base/format.js';
+import { deviceText } from '../base/labels.js';
 import { h } from '../base/nodes.js';
 import { rows } from '../base/rows.js';
 import { NONE, isNumber } from './result-choice.js';
+import { inWords } from './result-names.js';
 import { formatFor } from './result-numbers.js';
-import { presentIn, presentValue } from './shared-present.js';
+import { hasWholeDays, periodName } from './result-periods.js';
 
 /** @typedef {import('../api').SeriesRow} Row */
 /** @typedef {import('./result-choice.js').Column} Column */
 
 export const MOST_COLUMNS = 50;
-/** The width of a remark such as “Stale, 15 min old”, in characters of a value. */
-const REMARK = 12;
 /** @type {Record<string, string>} */
 const TYPES = { number: 'double', string: 'text', boolean: 'boolean', object: 'jsonb' };
 
@@ -42,30 +42,44 @@ const dateTime = (/** @type {number | string} */ t) =>
     .replace(/\.000$/, '');
 
 /**
- * Returns a function that writes the values of a column.
+ * Returns the period that starts at a time of a row, if another time of the row is whole days later.
+ * @param {Row} row @param {string} name @param {Column[]} columns
+ */
+function periodFrom(row, name, columns) {
+  const timeIn = (/** @type {string} */ column) => ms(String(valueOf(row, column)));
+  const times = columns.filter((c) => c.type === 'timestamptz').map((c) => timeIn(c.name));
+  return [row.time, ...times].map((end) => [timeIn(name), end]).find(hasWholeDays);
+}
+
+/**
+ * Returns a function that writes a column's value of a row.
  * @param {Column} column
  * @param {Row[]} list
- * @param {(n: number) => string} [numbers] writes the numbers
- * @returns {(value: unknown) => string}
+ * @param {Column[] | null} named all columns, if devices and periods get their names
+ * @returns {(row: Row) => string}
  */
-function writer(column, list, numbers) {
-  const format =
-    numbers ??
-    formatFor(
-      list.map((row) => valueOf(row, column.name)).filter((v) => typeof v === 'number'),
-      3,
-    );
-  return (value) => {
-    if (value === null) return '';
+function writer({ name, type }, list, named) {
+  const numbers = list.map((row) => valueOf(row, name)).filter((v) => typeof v === 'number');
+  const format = formatFor(numbers, 3);
+  const isTime = type === 'timestamptz';
+  const hasPeriods = named && isTime && list.every((row) => periodFrom(row, name, named));
+
+  return (row) => {
+    const value = valueOf(row, name);
+    if (value === null) return '–';
     if (typeof value === 'number') return format(value);
     if (typeof value !== 'string') return json(value, { longest: 200 });
-    return column.type === 'timestamptz' && isFinite(ms(value)) ? dateTime(value) : value;
+    if (named && name === 'deviceId') return deviceText(value);
+
+    const period = hasPeriods && periodFrom(row, name, named);
+    if (period) return periodName(period);
+    return isTime && isFinite(ms(value)) ? dateTime(value) : value;
   };
 }
 
-/** @param {AbortSignal} signal @param {{ types?: boolean }} [o] types: the header names each column's type */
-export function resultTable(signal, { types = true } = {}) {
-  /** @type {{ name: string, write: (value: unknown) => string }[]} */
+/** @param {AbortSignal} signal @param {{ named?: boolean }} [o] named: the table is for people, and not for the author of a query */
+export function resultTable(signal, { named = false } = {}) {
+  /** @type {{ name: string, write: (row: Row) => string }[]} */
   let shown = [];
   /** @type {Row | undefined} */
   let newest;
@@ -80,40 +94,36 @@ export function resultTable(signal, { types = true } = {}) {
       ...(written ? [h('span', { title: iso(row.time) }, dateTime(row.time))] : []),
       ...shown.map(({ name, write }) => {
         const value = valueOf(row, name);
-        const text =
-          value === null
-            ? h('span', { class: 'null' }, 'null')
-            : h('span', { title: typeof value === 'string' ? value : json(value) }, write(value));
-        return presentValue(text, presentIn(row.values, name));
+        if (value === null) return h('span', { class: 'null', title: 'NULL' }, write(row));
+        return h('span', { title: typeof value === 'string' ? value : json(value) }, write(row));
       }),
     ],
   });
   return {
     node: table.node,
-    redraw: table.redraw,
-    /** @param {Row[]} list newest first @param {Column[]} columns @param {string} time the column that orders the rows @param {(n: number) => string} [numbers] writes the numbers */
-    show(list, columns, time, numbers) {
+    /** @param {Row[]} list newest first @param {Column[]} columns @param {string} time the column that orders the rows */
+    show(list, columns, time) {
       const ordered = columns
         .toSorted((a, b) => Number(b.name === time) - Number(a.name === time))
         .slice(0, MOST_COLUMNS);
       written = time === NONE;
-      shown = ordered.map((c) => ({ name: c.name, write: writer(c, list, numbers) }));
+      shown = ordered.map((c) => ({
+        name: c.name,
+        write: writer(c, list, named ? columns : null),
+      }));
       const heads = ordered.map((c, i) => {
+        const title = named ? inWords(c.name) : c.name;
         const longest = Math.max(
-          c.name.length + (types ? c.type.length : 0),
-          list.some((row) => presentIn(row.values, c.name)) ? REMARK : 0,
-          ...list.slice(0, 100).map((row) => shown[i].write(valueOf(row, c.name)).length),
+          title.length,
+          ...list.slice(0, 100).map((row) => shown[i].write(row).length),
         );
         return {
-          title: [
-            h('b', { title: c.name }, c.name),
-            ...(types ? [' ', h('small', {}, c.type)] : []),
-          ],
+          title: [h('b', { title: named ? `${c.name} (${c.type})` : c.name }, title)],
           size: Math.min(longest, 48) + 2,
           class: isNumber(c) ? 'n' : '',
         };
       });
-      if (written) heads.unshift({ title: ['Time'], size: 24, class: '' });
+      if (written) heads.unshift({ title: [h('b', {}, 'Time')], size: 24, class: '' });
       table.columns(
         heads.map((head) => ({
           ...head,

@@ -7,15 +7,17 @@
 import { amend, href, redirect } from '../base/address.js';
 import { Failure, get, now, path } from '../base/api.js';
 import { count, counted, duration, iso, utc } from '../base/format.js';
+import { deviceText, watchLabels } from '../base/labels.js';
 import { h } from '../base/nodes.js';
 import { badge, command, copy, empty, operand, problem, waiting } from '../base/parts.js';
 import { may, seesHub } from '../base/rights.js';
 import { pause, view } from '../base/state.js';
 import { resultChart } from './result-chart.js';
-import { NONE, choiceOf, fixed, rangeOf, statistics } from './result-choice.js';
+import { NONE, choiceOf, fixed, isLive, rangeOf, statistics } from './result-choice.js';
 import { columnControls, rangeControls, rangeForm, versionsControl } from './result-controls.js';
 import { csvDownload, exportOf } from './result-download.js';
 import { groupList, groupName, palette } from './result-groups.js';
+import { inWords } from './result-names.js';
 import { MOST_COLUMNS, columnsOf, resultTable } from './result-table.js';
 import { topicFacts } from './result-topic.js';
 import { addToDashboard } from './shared-dashboard.js';
@@ -89,7 +91,7 @@ export async function open(page, place, signal) {
     });
   const chosen = () => choiceOf(query, topic.columns);
   const chart = resultChart({ signal, zoom: (from, to) => change(fixed(from, to), true) });
-  const table = resultTable(signal),
+  const table = resultTable(signal, { named: true }),
     colour = palette();
   /** The code that reads the topic, once that panel is loaded. @type {import('../base/nodes.js').Child} */
   let code = null;
@@ -195,7 +197,12 @@ export async function open(page, place, signal) {
                 h(
                   'div',
                   { class: 'picture' },
-                  h('h2', {}, titleOf(answer.choice), choice.last ? badge('good', 'Live') : null),
+                  h(
+                    'h2',
+                    {},
+                    titleOf(answer.choice),
+                    isLive(choice.last) ? badge('good', 'Live') : null,
+                  ),
                   chart.node,
                   nothing(answer),
                 ),
@@ -429,13 +436,13 @@ export async function open(page, place, signal) {
         choice.by === NONE
           ? [
               {
-                name: choice.value === NONE ? 'Rows' : choice.value,
+                name: choice.value === NONE ? 'Rows' : inWords(choice.value),
                 colour: 'var(--series-1)',
                 points: all,
               },
             ]
           : series.lines.map((l) => ({
-              name: groupName(l.group),
+              name: groupName(choice.by === 'deviceId' ? deviceText(l.group) : l.group),
               colour: state.colours.get(l.group),
               points: l.points,
             })),
@@ -448,6 +455,7 @@ export async function open(page, place, signal) {
   }
 
   utc.watch(show, signal);
+  watchLabels(show, signal);
   load();
 }
 
@@ -455,7 +463,7 @@ export async function open(page, place, signal) {
 function titleOf({ value, statistic, by }) {
   return (
     (value === NONE ? 'Number of rows' : `${statistics[statistic]} of ${value}`) +
-    (by === NONE ? '' : ` by ${by}`)
+    (by === NONE ? '' : ` by ${by === 'deviceId' ? 'device' : by}`)
   );
 }
 

@@ -27,8 +27,7 @@ export const outcome = ({ rows, cut, summary }) =>
  * @param {() => void} redraw
  */
 export function queryResult(query, signal, remember, redraw) {
-  // The types are guessed from the values, so the table does not name them.
-  const table = resultTable(signal, { types: false });
+  const table = resultTable(signal);
   const chart = queryChart(query, signal, remember, redraw),
     download = downloads(signal, redraw);
   let fillTable = () => {};

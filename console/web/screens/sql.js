@@ -18,7 +18,7 @@ import { command, copy, operand, problem } from '../base/parts.js';
 import { may } from '../base/rights.js';
 import { view } from '../base/state.js';
 import { fields } from './pipeline-fields.js';
-import { fixed, rangeChoice, rangeOf } from './result-choice.js';
+import { fixed, rangeChoice, rangeOf, rangeRequest } from './result-choice.js';
 import { rangeControls, rangeFields, typedRange, versionsControl } from './result-controls.js';
 import { addToDashboard } from './shared-dashboard.js';
 import { repeat } from './shared-repeat.js';
@@ -91,16 +91,13 @@ export function open(page, place, signal) {
 
   /** @returns {Request & { from: string, to: string }} */
   function request() {
-    const { last, from, to } = chosen();
+    const { last } = chosen();
     /** @type {Request} */
     const asked = { query: text.value, dialect: dialect(), by: by(), allVersions: allVersions() };
     // Until the user chooses a range, the node widens its default to the conditions of the query.
     if (dialect() ? last === 'all' : last && !query.get('last'))
       return { ...asked, from: '', to: '' };
-    const range = last
-      ? { from: last === 'all' ? 'start' : last, to: 'now' }
-      : { from: iso(from), to: iso(to) };
-    return { ...asked, ...range };
+    return { ...asked, ...rangeRequest(chosen(), now()) };
   }
 
   const redraw = view(page, signal, () => {

@@ -15,9 +15,11 @@ import (
 
 // comparedRange is the member compared of a result.
 type comparedRange struct {
-	From   int64 `json:"from"`
-	To     int64 `json:"to"`
-	Begins int64 `json:"begins,omitempty"` // as in notes
+	From int64 `json:"from"`
+	To   int64 `json:"to"`
+	// Begins is as in notes, and BeginsAt is its counterpart in the panel's own range.
+	Begins   int64 `json:"begins,omitempty"`
+	BeginsAt int64 `json:"beginsAt,omitempty"`
 }
 
 // comparison places the values of an earlier range beside those of the panel's range.
@@ -62,8 +64,11 @@ func (p panelRun) compare(ctx context.Context, present answer, s *state, r pasts
 // addCompared takes over all that may be wrong with the compared values.
 func (n *notes) addCompared(earlier answer, c comparison) {
 	other := earlier.noted()
-	n.Compared.Begins = other.Begins
 	n.Truncated = n.Truncated || other.Truncated
+	if other.Begins != 0 {
+		moved, _ := c.move(windows.TickOfMillis(other.Begins))
+		n.Compared.Begins, n.Compared.BeginsAt = other.Begins, moved.Millis()
+	}
 
 	for _, w := range other.Warnings {
 		// That an empty period lacks a field is no mistake in the query.

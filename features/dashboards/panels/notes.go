@@ -27,7 +27,7 @@ type notes struct {
 	Compared *comparedRange `json:"compared,omitempty"`
 }
 
-// missingColumn counts the meters that a row's sum lacks. A panel marks such a row instead of showing the column.
+// missingColumn counts the meters whose readings a row lacks. A panel marks such a row instead of showing the column.
 const missingColumn = "$missing"
 
 // lacksMeters reports whether a member says that its row is incomplete.
@@ -38,7 +38,7 @@ func lacksMeters(m *rows.Member) bool {
 
 // incomplete records that a row lacks a meter. period may be empty.
 func (n *notes) incomplete(period windows.Span) {
-	w := warning.Coded{Code: doubts.IncompleteRows, Message: "a sum lacks a meter that has no readings in its period; group by device to see which"}
+	w := warning.Coded{Code: doubts.IncompleteRows, Message: "a meter has stopped sending readings, so the values that include it are too low"}
 	if !slices.Contains(n.Warnings, w) {
 		n.warn(w)
 	}
@@ -51,7 +51,7 @@ func (n *notes) incomplete(period windows.Span) {
 		n.Doubts[last].To = max(n.Doubts[last].To, to)
 		return
 	}
-	n.Doubts = append(n.Doubts, doubts.Period{From: from, To: to, State: doubts.Incomplete, Reason: "a meter has no readings"})
+	n.Doubts = append(n.Doubts, doubts.Period{From: from, To: to, State: doubts.Incomplete, Reason: "a meter lacks readings"})
 }
 
 // take keeps what a run says about the rows of its tables.

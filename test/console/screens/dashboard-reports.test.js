@@ -219,14 +219,14 @@ test('a year has its twelve months, which are named by their starts', async (t) 
 
   const range = { from: `${year - 1}-12-31T23:00:00Z`, to: `${year}-12-31T23:00:00Z` };
   const page = await visit(`#/dashboards/year?${new URLSearchParams(range)}`, {}, hub);
-  await tile(page, 'Months').getByText(`Jan ${year}`, { exact: true }).waitFor();
+  await tile(page, 'Months').getByText(`January ${year}`, { exact: true }).waitFor();
   await tile(page, 'Days').getByText(`15 Jan ${year}`, { exact: true }).waitFor();
   await tile(page, 'Years').getByText(`${year}`, { exact: true }).waitFor();
   await tile(page, 'Columns').locator('svg').getByText(`Jan ${year}`).waitFor();
   await tile(page, 'Columns')
     .getByRole('group', { name: /^Chart/ })
     .press('End');
-  equal(await tile(page, 'Columns').getByRole('status').textContent(), `Dec ${year}kWh112`);
+  equal(await tile(page, 'Columns').getByRole('status').textContent(), `December ${year}kWh112`);
 
   const [from, to] = [page.getByLabel(/^From/), page.getByLabel('To', { exact: true })];
   for (const [start, end, step, ...want] of [

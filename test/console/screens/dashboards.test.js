@@ -63,7 +63,7 @@ test('a dashboard is built by clicking, and a viewer sees only the permitted pan
     async (form) => {
       await choose(form, 'Source', 'Topic temperature');
       await choose(form, 'Calculate', 'Count');
-      await choose(form, 'Group by', 'deviceId');
+      await choose(form, 'Group by', 'Device');
     },
     '.bars li',
   );
@@ -88,7 +88,7 @@ test('a dashboard is built by clicking, and a viewer sees only the permitted pan
       await eventually(async () => ok(await form.evaluate((e) => e.scrollWidth <= 390)));
       await page.setViewportSize({ width: 1440, height: 900 });
     },
-    '[role=gridcell]',
+    'td',
   );
   await button(page, 'Add variable').click();
   await choose(page, 'Choices', 'Values of tags.site');
@@ -123,7 +123,7 @@ test('a dashboard is built by clicking, and a viewer sees only the permitted pan
   await viewer.getByText('leaves out 2 panels').waitFor();
   deepEqual(
     await viewer.locator('main button:not([aria-pressed], .csv):visible').allTextContents(),
-    ['Copy link', 'Full screen'],
+    ['Copy link', 'Print', 'Full screen'],
   );
   deepEqual(viewer.refused, []);
 });

@@ -58,9 +58,9 @@ test('a viewer signs in, charts a result and downloads it', async () => {
   equal(await page.locator('svg .line').count(), 8);
   await page.waitForSelector('.rows .body [role=row]');
   deepEqual(await page.locator('.rows [role=columnheader]').allTextContents(), [
-    'measured timestamptz',
-    'site text',
-    'watts double',
+    'Measured',
+    'Site',
+    'Watts',
   ]);
   equal(
     await page.locator('.rows [aria-rowindex="2"] [role=gridcell]').first().textContent(),

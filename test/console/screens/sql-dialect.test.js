@@ -9,7 +9,9 @@ const ROW = ['8', '2025-10-25', '30:00:00'];
 const link = (query) => `#/sql?dialect=postgres&query=${encodeURIComponent(query)}`;
 const button = (page, name) => page.getByRole('button', { name, exact: true });
 const cells = (within) =>
-  eventually(async () => deepEqual(await within.getByRole('gridcell').allTextContents(), ROW));
+  eventually(async () =>
+    deepEqual(await within.locator('[role=gridcell], .tile td').allTextContents(), ROW),
+  );
 
 after(() => call('DELETE', 'dashboards/dialect').catch(() => {}));
 

@@ -1,0 +1,281 @@
+// A property manager's report: the consumption of meters, built by clicking, on a phone and on paper.
+import { deepEqual, equal, match, ok } from 'node:assert/strict';
+import { accessible, inPage, test, visit } from '../console.js';
+import { eventually } from '../mock.js';
+import { own } from '../own.js';
+import { visitAs } from '../users.js';
+
+const button = (within, name) => within.getByRole('button', { name, exact: true });
+const field = (within, name) => within.getByRole('combobox', { name, exact: true });
+const tile = (page, name) => page.getByRole('region', { name, exact: true });
+const cells = (within) =>
+  within
+    .locator('tr')
+    .evaluateAll((all) => all.map((tr) => [...tr.cells].map((c) => c.textContent).join('|')));
+
+const YEAR = new Date(Date.now() + 9 * 3_600_000).getUTCFullYear() - 1;
+/** Returns a midnight in Tokyo. The months count from January of last year. */
+const midnight = (month, day = 1) => new Date(Date.UTC(YEAR, month, day, -9));
+
+/** Three meters are read on the 1st and the 15th. Each step is 40 kWh, and 50 kWh since last year. */
+async function estate(t) {
+  const hub = await own(t);
+  const fields = [{ name: 'energy', type: 'number', label: 'Heat', unit: 'kWh' }];
+  await hub.call('PUT', 'types/meter', { devices: 'IS_DEFINED(tags.building)', fields });
+
+  const readings = [];
+  for (const [deviceId, building, tenant, lastMonth] of [
+    ['a1', 'Linden', 'Albers', 12],
+    ['a2', 'Linden', 'Brandt', 11],
+    ['b1', 'Harbor', 'Conti', 12],
+  ]) {
+    await hub.call('PUT', `devices/${deviceId}`, {});
+    const tags = { building, tenant, label: `Flat ${deviceId.toUpperCase()}` };
+    await hub.call('PATCH', `twins/${deviceId}/periods`, { since: 'start', tags });
+    for (let step = -24; step <= 2 * lastMonth; step++) {
+      const time = midnight(Math.floor(step / 2), step % 2 ? 15 : 1);
+      readings.push({ deviceId, time, body: { energy: 1000 + step * (step > 0 ? 50 : 40) } });
+    }
+  }
+  readings.find(
+    (r) => r.deviceId === 'b1' && Number(r.time) === Number(midnight(11)),
+  ).body.energy += 30;
+  await hub.call('POST', 'history/import', { name: 'old.csv', readings });
+
+  await hub.call('PATCH', 'twins/a1/periods', {
+    since: midnight(11, 15),
+    tags: { tenant: 'Novak' },
+  });
+  await hub.call('PUT', 'dashboards/heat', { audience: ['everyone'], panels: [] });
+  return hub;
+}
+
+async function addPanel(page, kind, choices) {
+  await button(page, 'Add panel').click();
+  const form = page.locator('dialog.panel-editor');
+  await button(form, kind).click();
+  for (const [name, label] of Object.entries({ Calculate: 'Increase of a counter', ...choices }))
+    await field(form, name).selectOption({ label });
+  await button(form, 'Save panel').click();
+  await form.waitFor({ state: 'detached' });
+}
+
+test('monthly consumption is built by clicking, and a caretaker sees one building', async (t) => {
+  const hub = await estate(t);
+  const page = await visit('#/dashboards/heat', { zone: 'Asia/Tokyo' }, hub);
+  const choices = {
+    Field: 'Heat · energy (kWh)',
+    'Group by': 'Device',
+    'And by': 'tags.tenant',
+    Period: 'Month',
+    'Compare with': 'Previous year',
+    'Time range of the dashboard': 'Last year',
+  };
+  await addPanel(page, 'Table', choices);
+  await addPanel(page, 'Columns', { 'Group by': 'tags.building', 'Compare with': 'Previous year' });
+  await addPanel(page, 'Number', { 'Compare with': 'Previous period' });
+  const stored = await hub.call('GET', 'dashboards/heat');
+  deepEqual([stored.range, stored.timeZone], ['last-year', 'Asia/Tokyo']);
+
+  const title = 'Heat consumption per month by device and tenant';
+  const table = tile(page, title);
+  const december = async (within) =>
+    (await cells(within.locator('tbody', { hasText: `December ${YEAR}` }))).slice(1);
+  const linden = [
+    'Flat A1 a1|Albers|50|80|−37.5%',
+    'Flat A1 a1|Novak|50|–|–',
+    'Flat A2 a2|Brandt|–|80|–',
+  ];
+  await eventually(async () =>
+    deepEqual(await december(table), [...linden, 'Flat B1 b1|Conti|70|80|−12.5%']),
+  );
+  deepEqual((await cells(table)).slice(0, 3), [
+    'Device|Tenant|Heat (kWh)|Previous year|Change',
+    `January ${YEAR}`,
+    'Flat A1 a1|Albers|100|80|+25.0%',
+  ]);
+  equal(await table.locator('.remarks').count(), 0);
+  const chart = tile(page, 'Heat consumption per month by building');
+  await chart.getByText('Incomplete: a meter lacks readings').waitFor();
+  await chart.getByRole('group', { name: /^Chart/ }).press('Home');
+  equal(
+    await chart.getByRole('status').textContent(),
+    `January ${YEAR}Previous yearHarbor100 kWh80 kWhLinden200 kWh160 kWh`,
+  );
+  equal(
+    await tile(page, 'Heat consumption').locator('.single').textContent(),
+    '3,500 kWh+21.5% Previous period: 2,880 kWh',
+  );
+  await accessible(page);
+
+  // Without the wrong reading, its step counts in the month of the next reading.
+  await hub.call('POST', 'devices/b1/history/corrections', {
+    from: midnight(11),
+    to: midnight(11, 2),
+  });
+  await eventually(async () =>
+    equal((await december(table)).at(-1), 'Flat B1 b1|Conti|150|80|+87.5%'),
+  );
+
+  await button(page, 'Edit').click();
+  await button(page, `Edit ${title}`).click();
+  for (const [name, label] of Object.entries(choices))
+    await eventually(async () =>
+      equal(await field(page, name).locator(':checked').textContent(), label),
+    );
+
+  const devices = "tags.building = 'Linden'";
+  const { secret } = await hub.call('POST', 'users', { name: 'care', role: 'viewer', devices });
+  const phone = await visitAs(secret, '#/dashboards/heat', {
+    from: hub.home,
+    width: 390,
+    height: 664,
+  });
+  await eventually(async () => deepEqual(await december(tile(phone, title)), linden));
+  match(await tile(phone, 'Heat consumption').locator('.single').textContent(), /^2,300 kWh/);
+  ok((await tile(phone, title).boundingBox()).y < 664 / 4);
+  deepEqual(phone.refused, []);
+
+  await phone.emulateMedia({ media: 'print', colorScheme: 'dark' });
+  equal(await phone.locator(':is(button, select, .frame):not(.legend *):visible').count(), 0);
+  match(await phone.innerText('.on-paper'), new RegExp(`^${YEAR} · Time zone Asia/Tokyo · As of`));
+  ok(
+    await tile(phone, title).evaluate(
+      (e) => e.offsetHeight > e.querySelector('table').offsetHeight,
+    ),
+  );
+  equal(
+    await tile(phone, title).evaluate((e) => getComputedStyle(e).backgroundColor),
+    'rgb(255, 255, 255)',
+  );
+});
+
+test('a filter on a tenant keeps the step to that tenant’s first reading', async (t) => {
+  const hub = await estate(t);
+  const panel = await inPage(async (load) => {
+    const { newForm, withForm } = await load('screens/dashboard-query.js');
+    const filters = [
+      { field: ['$twin', 'tags', 'tenant'], type: 'text', test: '@tenant', value: '' },
+    ];
+    return withForm(
+      { kind: 'number' },
+      newForm({ aggregate: 'increase', field: ['energy'], filters, measured: true }),
+    );
+  });
+  const dashboard = { timeZone: 'Asia/Tokyo', variables: [{ name: 'tenant' }], panels: [panel] };
+
+  for (const [tenant, want] of [
+    ['Novak', 50],
+    ['Albers', 1150],
+    [null, 3500],
+  ]) {
+    await eventually(async () => {
+      const data = await hub.call('POST', 'dashboard-preview', {
+        dashboard,
+        from: 'last-year',
+        variables: { tenant },
+      });
+      equal(data.panels[0].result?.rows[0].energy, want);
+    });
+  }
+});
+
+test('the period in which a meter stops is marked, but not that of a meter that is seldom read', async (t) => {
+  const hub = await estate(t);
+  const days = Array.from({ length: 20 }, (_, i) => i + 1);
+  const readings = days.map((day) => ({
+    deviceId: 'daily',
+    time: midnight(9, day),
+    body: { energy: day },
+  }));
+  await hub.call('PUT', 'devices/daily', {});
+  await hub.call('POST', 'history/import', { name: 'daily.csv', readings });
+  const panels = await inPage(async (load) => {
+    const { newForm, withForm } = await load('screens/dashboard-query.js');
+    const form = { aggregate: 'increase', field: ['energy'], by: ['deviceId'], measured: true };
+    return ['month', 'year', undefined].map((period) =>
+      withForm({ kind: 'table' }, newForm({ ...form, period })),
+    );
+  });
+
+  await eventually(async () => {
+    const dashboard = { timeZone: 'Asia/Tokyo', panels };
+    const data = await hub.call('POST', 'dashboard-preview', { dashboard, from: 'last-year' });
+    const marked = data.panels.map(({ result }) =>
+      result?.rows
+        .filter((row) => row.$missing && row.energy)
+        .map((row) => `${row.deviceId} ${row.energy}`),
+    );
+    deepEqual(marked, [['daily 19'], ['daily 19'], ['daily 19']]);
+  });
+});
+
+test('panels of any sizes fill a rectangle, and a full grid stays as it is', async () => {
+  const { faults, full } = await inPage(async (load) => {
+    const { layout } = await load('screens/dashboard-layout.js');
+    let seed = 1;
+    const upTo = (n) => 1 + ((seed = (seed * 48_271) % 2_147_483_647) % n);
+
+    const faults = [];
+    for (let round = 0; round < 2000; round++) {
+      const panels = Array.from({ length: upTo(12) }, () => ({ width: upTo(12), height: upTo(4) }));
+      const boxes = layout(panels);
+      const covered = boxes.flatMap((b) =>
+        Array.from(
+          { length: b.width * b.height },
+          (_, i) => 12 * (b.y + Math.floor(i / b.width)) + b.x + (i % b.width),
+        ),
+      );
+      const isRectangle =
+        covered.length % 12 === 0 && covered.sort((a, b) => a - b).every((cell, i) => cell === i);
+      const shrinks = boxes.some(
+        (b, i) => b.width < panels[i].width || b.height < panels[i].height,
+      );
+      if (!isRectangle || shrinks) faults.push(panels);
+    }
+
+    const sizes = [
+      [9, 2],
+      [3, 1],
+      [3, 1],
+    ].map(([width, height]) => ({ width, height }));
+    return {
+      faults: faults.slice(0, 1),
+      full: layout(sizes).map((b) => [b.x, b.y, b.width, b.height].join()),
+    };
+  });
+  deepEqual(faults, []);
+  deepEqual(full, ['0,0,9,2', '9,0,3,1', '9,1,3,1']);
+});
+
+test('ranges, axes and headings follow the calendar and the fields', async () => {
+  const got = await inPage(async (load) => {
+    const { iso } = await load('base/format.js');
+    const { rangeOf } = await load('screens/result-choice.js');
+    const { timeTicks } = await load('screens/result-axes.js');
+    const { columnHeading } = await load('screens/dashboard-names.js');
+    (await load('screens/dashboard-zone.js')).showZone('Europe/Berlin');
+
+    const now = Date.parse('2026-12-31T23:30:00Z');
+    const year = rangeOf({ last: 'last-year' }, now);
+    const types = [{ fields: [{ name: 'temp', label: 'Room', unit: '°C' }] }];
+    const heading = ([select, column]) =>
+      columnHeading(types, { sql: `SELECT ${select} FROM devices` }, column, true);
+    return [
+      ['this-year', 'last-year', 'last-month'].map((last) => iso(rangeOf({ last }, now).from)),
+      timeTicks(year.from, year.to, 4).map((tick) => tick.label),
+      [
+        ['AVG(temp) AS temp', 'temp'],
+        ['COUNT(temp) AS temp', 'temp'],
+        ['*', 'deviceId'],
+        ['*', 'avgPower'],
+        ['*', 'kWh'],
+      ].map(heading),
+    ];
+  });
+  deepEqual(got, [
+    ['2026-12-31T23:00:00Z', '2025-12-31T23:00:00Z', '2026-11-30T23:00:00Z'],
+    ['Jan 2026', 'Apr 2026', 'Jul 2026', 'Oct 2026', 'Jan 2027'],
+    ['Room (°C)', 'Temp', 'Device', 'Avg power', 'kWh'],
+  ]);
+});
