@@ -1,6 +1,6 @@
 // What a panel can read: the topics, and the fields that recent messages, rows and twins have.
 
-import { get, path } from '../base/api.js';
+import { call, get, path } from '../base/api.js';
 import { LATITUDE, LONGITUDE, pointOf } from './dashboard-point.js';
 import { DEVICE, TWIN } from './dashboard-query.js';
 import { fields, isBookkeeping, label, read } from './devices-fields.js';
@@ -40,6 +40,17 @@ async function recordFields(topic, signal) {
               : 'text',
       })),
   );
+}
+
+/** Returns the numbers of the oldest readings. Imported readings are in no topic, and are no latest values. @param {AbortSignal} signal @returns {Promise<Field[]>} */
+async function importedFields(signal) {
+  const body = { query: `SELECT TOP ${SAMPLE} * FROM devices`, from: 'start', by: 'measured' };
+  const { rows } = await call('POST', 'sql', { body, signal, reads: true });
+  const isNumber = (/** @type {{ values: Set<unknown> }} */ f) =>
+    typeof [...f.values][0] === 'number';
+  return [...fields(rows).values()]
+    .filter((f) => isNumber(f) && f.path[0] !== 'PartitionId')
+    .map(({ path }) => ({ path, type: 'number' }));
 }
 
 /** Returns a path in a twin as a form has it. @param {string[]} path */
@@ -195,13 +206,18 @@ export function sources(signal, changed) {
         recent,
         ofDevices.filter((f) => f.path[0] !== TWIN),
       );
+      const described = withDeclared(sent, declared);
+      const lacksNumbers = source === 'messages' && !described.some((f) => f.type === 'number');
+      const imported = lacksNumbers ? cached('imported', () => importedFields(signal)) : [];
+      if (!imported) return null;
+
       /** @type {Field[]} */
       const state = [
         { path: [TWIN, 'connectionState'], type: 'text', examples: ['Connected', 'Disconnected'] },
       ];
       return [
         { path: DEVICE, type: 'text' },
-        ...withDeclared(sent, declared).filter((f) => label(f.path) !== DEVICE[0]),
+        ...[...described, ...imported].filter((f) => label(f.path) !== DEVICE[0]),
         ...ofDevices.filter((f) => f.path[0] === TWIN),
         ...(source === 'latest' ? state : []),
       ];
