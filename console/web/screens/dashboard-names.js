@@ -28,9 +28,14 @@ export function columnHeading(types, panel, column, withUnit) {
   return headingOf(column, { label, unit: withUnit ? unit : undefined });
 }
 
-/** Returns a device's label, with its ID only if another device has the same label. @param {string} id @param {string[]} others */
-export function shortName(id, others) {
-  const label = labelOf(id);
-  const isUnique = label && !others.some((other) => other !== id && labelOf(other) === label);
-  return isUnique ? visible(label) : deviceText(id);
+/** Returns a function that names a device by its label, and adds its ID only if another has the same label. @param {string[]} ids */
+export function shortNames(ids) {
+  /** @type {Map<string, number>} */
+  const uses = new Map();
+  for (const label of [...new Set(ids)].map(labelOf)) uses.set(label, (uses.get(label) ?? 0) + 1);
+
+  return (/** @type {string} */ id) => {
+    const label = labelOf(id);
+    return label && uses.get(label) === 1 ? visible(label) : deviceText(id);
+  };
 }

@@ -11,7 +11,7 @@ import { withoutPaths } from '../frame/hub.js';
 import { alarmPanel } from './alarms-panel.js';
 import { beginningOf, comparedCell, comparedName, lacksMeter } from './dashboard-compare.js';
 import { gauge } from './dashboard-gauge.js';
-import { shortName } from './dashboard-names.js';
+import { shortNames } from './dashboard-names.js';
 import { namedRows } from './dashboard-periods.js';
 import { pale, seriesChart } from './dashboard-series.js';
 import { singleValue } from './dashboard-single.js';
@@ -89,10 +89,10 @@ function bars(panel, result, axis, page) {
     return h('p', { class: 'blank' }, 'The result has no numbers to draw as bars.');
   const texts = columns.filter((name) => !numeric.includes(name));
   const several = numeric.length > 1;
-  const ids = rows.map((row) => String(cell(row, 'deviceId')));
+  const shortName = shortNames(rows.map((row) => String(cell(row, 'deviceId') ?? '')));
   /** @param {string} column @param {unknown} value */
   const named = (column, value) =>
-    column === 'deviceId' && typeof value === 'string' ? shortName(value, ids) : value;
+    column === 'deviceId' && typeof value === 'string' ? shortName(value) : value;
   /** @type {{ label: string, value: number | null, colour: string, present?: Present, remark?: string }[]} */
   const all = rows.flatMap((row, n) =>
     numeric.flatMap((name, i) => {
@@ -104,12 +104,14 @@ function bars(panel, result, axis, page) {
       const colour = `var(--series-${(i % MOST_LINES) + 1})`;
       if (typeof value !== 'number' && (value !== null || panel.devices)) return [];
 
-      const { earlier, change } = comparedCell(result, n, name);
+      const { earlier, change, lacks } = comparedCell(result, n, name);
       const remark = lacksMeter(row) && value !== null ? 'incomplete' : change;
       const present = presentIn(row, name);
       const bar = { label: names.join(' · '), value, colour, present, remark };
-      const label = comparedName(panel);
-      return result.compared ? [bar, { label, value: earlier, colour: pale(colour) }] : bar;
+      if (!result.compared) return bar;
+
+      const before = { label: comparedName(panel), value: earlier, colour: pale(colour) };
+      return [bar, { ...before, remark: lacks ? 'incomplete' : '' }];
     }),
   );
   const format = numberFormat(

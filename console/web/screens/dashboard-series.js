@@ -3,7 +3,7 @@
 import { count } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { comparedName } from './dashboard-compare.js';
-import { shortName } from './dashboard-names.js';
+import { shortNames } from './dashboard-names.js';
 import { nameInRange, periodsOf } from './dashboard-periods.js';
 import { levelAt, numberFormat, withUnit } from './dashboard-values.js';
 import { resultChart } from './result-chart.js';
@@ -30,10 +30,9 @@ const DAY = 86_400_000;
 export function seriesName({ sql = '' }, name, all = []) {
   if (!/deviceId/i.test(sql)) return groupName(name);
   const parts = (/** @type {string} */ text) => text.split(' · ');
-  const others = all.flatMap(parts);
   return groupName(
     parts(name)
-      .map((part) => shortName(part, others))
+      .map(shortNames(all.flatMap(parts)))
       .join(' · '),
   );
 }

@@ -1,9 +1,10 @@
 // The table of a panel. It has all of its rows as nodes, so that the browser prints and searches them.
 
 import { json, ms, wall, zoneName } from '../base/format.js';
-import { deviceName, labelOf } from '../base/labels.js';
+import { labelOf } from '../base/labels.js';
 import { draw, h, keep } from '../base/nodes.js';
 import { comparedCell, comparedName, lacksMeter } from './dashboard-compare.js';
+import { shortNames } from './dashboard-names.js';
 import { namedRows } from './dashboard-periods.js';
 import { numberFormat } from './dashboard-values.js';
 import { formatFor } from './result-numbers.js';
@@ -29,11 +30,12 @@ function marked(number, lacks) {
   );
 }
 
-/** Writes a value that is no number. @param {string} column @param {unknown} value */
-function written(column, value) {
+/** Writes a value that is no number. @param {unknown} value @param {((id: string) => string) | null} device names the value, if it is a device's ID */
+function written(value, device) {
   if (typeof value === 'boolean') return value ? 'Yes' : 'No';
   if (typeof value !== 'string') return h('code', {}, json(value, { longest: 200 }));
-  if (column === 'deviceId') return labelOf(value) ? deviceName(value) : h('code', {}, value);
+  if (device)
+    return labelOf(value) ? h('bdi', { title: value }, device(value)) : h('code', {}, value);
   if (!TIME.test(value) || isNaN(ms(value))) return value;
   return h('span', { title: value }, `${dayName(ms(value))} ${wall(value).slice(11, 19)}`);
 }
@@ -50,6 +52,8 @@ function columnsFor(panel, result, rows, name, title) {
     (value) => typeof value === 'number',
   );
   const format = panel.decimals === undefined ? formatFor(numbers) : numberFormat(panel, []);
+  const device =
+    name === 'deviceId' ? shortNames(rows.map((row) => String(cell(row, name)))) : null;
 
   /** @param {number} i */
   function own(i) {
@@ -59,7 +63,7 @@ function columnsFor(panel, result, rows, name, title) {
         ? marked(format(value), lacksMeter(rows[i]))
         : value === null
           ? dash()
-          : written(name, value);
+          : written(value, device);
     return presentValue(text, presentIn(rows[i], name));
   }
 

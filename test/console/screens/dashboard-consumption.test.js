@@ -81,18 +81,14 @@ test('monthly consumption is built by clicking, and a caretaker sees one buildin
   const table = tile(page, title);
   const december = async (within) =>
     (await cells(within.locator('tbody', { hasText: `December ${YEAR}` }))).slice(1);
-  const linden = [
-    'Flat A1 a1|Albers|50|80|−37.5%',
-    'Flat A1 a1|Novak|50|–|–',
-    'Flat A2 a2|Brandt|–|80|–',
-  ];
+  const linden = ['Flat A1|Albers|50|80|−37.5%', 'Flat A1|Novak|50|–|–', 'Flat A2|Brandt|–|80|–'];
   await eventually(async () =>
-    deepEqual(await december(table), [...linden, 'Flat B1 b1|Conti|70|80|−12.5%']),
+    deepEqual(await december(table), [...linden, 'Flat B1|Conti|70|80|−12.5%']),
   );
   deepEqual((await cells(table)).slice(0, 3), [
     'Device|Tenant|Heat (kWh)|Previous year|Change',
     `January ${YEAR}`,
-    'Flat A1 a1|Albers|100|80|+25.0%',
+    'Flat A1|Albers|100|80|+25.0%',
   ]);
   equal(await table.locator('.remarks').count(), 0);
   const chart = tile(page, 'Heat consumption per month by building');
@@ -114,7 +110,7 @@ test('monthly consumption is built by clicking, and a caretaker sees one buildin
     to: midnight(11, 2),
   });
   await eventually(async () =>
-    equal((await december(table)).at(-1), 'Flat B1 b1|Conti|150|80|+87.5%'),
+    equal((await december(table)).at(-1), 'Flat B1|Conti|150|80|+87.5%'),
   );
 
   await button(page, 'Edit').click();
