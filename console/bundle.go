@@ -35,7 +35,7 @@ var onDemand = []string{
 	"screens/certificates.js", "screens/certificates-device.js", "screens/device-controls.js", "screens/device-reread.js",
 	"screens/dashboards.js", "screens/dashboard.js", "screens/dashboard-add.js", "screens/builder.js",
 	"screens/dashboard-map.js", "screens/dashboard-control.js", "screens/dashboard-csv.js", "screens/dashboard-table.js", "screens/dashboard-states.js",
-	"screens/builder-variable.js", "screens/builder-panel.js", "screens/builder-settings.js", "screens/results.js",
+	"screens/alarms-panel.js", "screens/builder-map.js", "screens/builder-variable.js", "screens/builder-panel.js", "screens/builder-settings.js", "screens/results.js",
 	"screens/resource-edit.js", "screens/resource-links.js", "screens/topics.js",
 	"screens/device-corrections.js", "screens/device-periods.js", "screens/device-download.js", "screens/device-erase.js", "screens/result-code.js",
 	"screens/telemetry.js",

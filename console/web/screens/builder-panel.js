@@ -9,7 +9,6 @@ import { complete, dataFields, switchKind } from './builder-data.js';
 import { displayFields } from './builder-display.js';
 import { isPostgres, panelOf, readsMessages, readsPast, shelf } from './builder-draft.js';
 import { choice, entry, group } from './builder-inputs.js';
-import { mapEditor } from './builder-map.js';
 import { completePeriod, periodFields, spanOf, usesCalendar } from './builder-periods.js';
 import { formDialog } from './dashboard-dialog.js';
 import { TWIN, describeFields, kinds, queryOf, titleOf, unitOf } from './dashboard-query.js';
@@ -22,8 +21,13 @@ import { SEVERITIES } from './shared-alarms.js';
 /** @typedef {import('./builder-draft.js').Draft} Draft */
 /** @typedef {import('./builder-inputs.js').Option} Option */
 
-/** @param {Editing} editing @param {Draft} draft @param {boolean} dirty the draft has changes */
-export function openEditor({ page, sources, save }, draft, dirty) {
+/**
+ * @param {Editing} editing
+ * @param {typeof import('./builder-map.js').mapEditor} mapEditor which has a script of its own
+ * @param {Draft} draft
+ * @param {boolean} dirty the draft has changes
+ */
+export function openEditor({ page, sources, save }, mapEditor, draft, dirty) {
   const life = new AbortController(),
     signal = AbortSignal.any([page.signal, life.signal]);
   const kept = shelf(page.name);

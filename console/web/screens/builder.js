@@ -91,8 +91,11 @@ export function builder(page) {
   /** @param {import('./builder-draft.js').Draft} draft @param {boolean} dirty the draft has changes */
   const edit = (draft, dirty) =>
     opening(async () => {
-      const { openEditor } = await import('./builder-panel.js');
-      if (!page.signal.aborted && !isEditorOpen()) openEditor(editing, draft, dirty);
+      const [{ openEditor }, { mapEditor }] = await Promise.all([
+        import('./builder-panel.js'),
+        import('./builder-map.js'),
+      ]);
+      if (!page.signal.aborted && !isEditorOpen()) openEditor(editing, mapEditor, draft, dirty);
     });
   const settings = () =>
     opening(async () => {

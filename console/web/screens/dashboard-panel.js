@@ -8,7 +8,6 @@ import { problem, waiting } from '../base/parts.js';
 import { may } from '../base/rights.js';
 import { moving } from '../base/state.js';
 import { withoutPaths } from '../frame/hub.js';
-import { alarmPanel } from './alarms-panel.js';
 import { beginningOf, comparedCell, comparedName, lacksMeter } from './dashboard-compare.js';
 import { gauge } from './dashboard-gauge.js';
 import { shortNames } from './dashboard-names.js';
@@ -246,7 +245,7 @@ const bodies = {
       const table = (await import('./dashboard-table.js')).tableBody(page);
       return (panel, result, axis) => scrolling(panel, table(panel, result, axis));
     }),
-  alarms({ rule, severity, device, width = 6, height = 2 }, signal, _, result) {
+  alarms({ rule, severity, device, width = 6, height = 2 }, signal, page, result) {
     const filter = {
       ...(rule && { rule }),
       ...(severity && { severity }),
@@ -254,17 +253,21 @@ const bodies = {
     };
     // Nobody scrolls on a wall display, so the panel lists about what fits, and counts the rest.
     const limit = Math.floor((width < 8 ? 1.5 : 3) * height);
-    const node = alarmPanel({ ...filter, limit, ids: selected(result) }, signal);
-    return (panel, { truncated, rows }) =>
-      scrolling(panel, [
-        truncated &&
-          h(
-            'p',
-            { class: 'late partial' },
-            `Alarms may be missing: the panel covers only the first ${count(rows?.length)} devices.`,
-          ),
-        node,
-      ]);
+    return onDemand(page, async () => {
+      const { alarmPanel } = await import('./alarms-panel.js');
+      signal.throwIfAborted();
+      const node = alarmPanel({ ...filter, limit, ids: selected(result) }, signal);
+      return (panel, { truncated, rows }) =>
+        scrolling(panel, [
+          truncated &&
+            h(
+              'p',
+              { class: 'late partial' },
+              `Alarms may be missing: the panel covers only the first ${count(rows?.length)} devices.`,
+            ),
+          node,
+        ]);
+    });
   },
 };
 

@@ -11,7 +11,6 @@
 import { amend, go } from '../base/address.js';
 import { Failure, get, now } from '../base/api.js';
 import { editor } from '../base/editor.js';
-import { iso } from '../base/format.js';
 import { keys } from '../base/keys.js';
 import { h } from '../base/nodes.js';
 import { command, copy, operand, problem } from '../base/parts.js';
