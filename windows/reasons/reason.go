@@ -72,6 +72,7 @@ const (
 	UnlabeledRows Code = "unlabeled-rows"
 	LooseRows     Code = "loose-rows"
 	OtherShape    Code = "other-shape"
+	AcceptedRows  Code = "accepted-rows"
 	DeletedWriter Code = "deleted-writer"
 	OpenSuccessor Code = "open-successor"
 	OverlapAtEdge Code = "overlap-at-edge"

@@ -48,6 +48,7 @@ var texts = map[Code]string{
 	UnlabeledRows: "the topic has rows of that time without an identity, such as those of an earlier release or another producer, and new rows would double them; write to a new topic, and repair the range",
 	LooseRows:     "an earlier query has written several rows for each group and window, and new rows would double them",
 	OtherShape:    "an earlier query has written them with another window or grouping",
+	AcceptedRows:  "they overlap accepted rows of an earlier query; a repair with --from replaces those too",
 	DeletedWriter: "a deleted pipeline has written those rows, and new rows would double them; use the name of that pipeline, or write to a new topic",
 	OpenSuccessor: "a window that would replace them is still open",
 	OverlapAtEdge: "they have the windows of an earlier query, and overlap the new rows at the edge of the range; repair a longer range",

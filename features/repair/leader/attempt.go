@@ -61,16 +61,12 @@ func (a *attempt) begin() {
 	}
 }
 
-// skips implements [recompute.Piece.Skips].
-func (a *attempt) skips(topic, device string, ends windows.Span) bool {
-	guard := a.guards[topic]
-	return guard != nil && guard.Skips(device, ends)
-}
-
-// joins implements [recompute.Piece.Joins].
-func (a *attempt) joins(topic, device string, ends windows.Span) bool {
-	guard := a.guards[topic]
-	return guard != nil && guard.Joins(device, ends)
+// guarded returns the windows for which a method of their table's guard reports true.
+func (a *attempt) guarded(has func(*tables.Guard, string, windows.Span) bool) recompute.Windows {
+	return func(topic, device string, ends windows.Span) bool {
+		guard := a.guards[topic]
+		return guard != nil && has(guard, device, ends)
+	}
 }
 
 // run computes the piece, and stores the outcome. It returns an error only if the step was interrupted, or
@@ -164,7 +160,8 @@ func (a *attempt) compute(step context.Context) (none recompute.Outcome, err err
 
 	piece := recompute.Piece{
 		Ends: p.Ends, Devices: p.Devices, Requested: p.Request != nil, Closed: a.closure.Closed, More: p.More,
-		Counted: p.Counted, Skips: a.skips, Joins: a.joins, DryRun: p.DryRun, Careful: p.Careful(), Force: p.Force,
+		Counted: p.Counted, DryRun: p.DryRun, Careful: p.Careful(), Force: p.Force,
+		Skips: a.guarded((*tables.Guard).Skips), Wants: a.guarded((*tables.Guard).Wants), Awaits: a.guarded((*tables.Guard).Awaits),
 	}
 	options := a.options(place)
 	began := time.Now()

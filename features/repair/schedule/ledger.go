@@ -85,7 +85,7 @@ func (l *Ledger) Follow(plan Plan, edition uint32) {
 
 	// The owner has not seen the doubts that the edit adds, and may want to accept them.
 	if l.Rest != nil && l.Rest.Doubtful {
-		l.Rest = nil
+		l.dropRest()
 	}
 	for _, r := range l.Running() {
 		if r.Doubtful {
@@ -136,7 +136,7 @@ func (l *Ledger) Mark(plan Plan, list []marks.Mark, now time.Time) {
 		for _, cause := range slices.Sorted(maps.Keys(byCause)) {
 			changed := windowsOf(byCause[cause], t.Affected, since)
 			if cause == reasons.OldCorrection { // a correction adds no reading, so it concerns no window before the table
-				changed = changed.Common(t.Past(windows.UpTo(windows.MaxTick))).OnGrid(t.Grid())
+				changed = changed.Common(t.Claimed(windows.UpTo(windows.MaxTick))).OnGrid(t.Grid())
 			}
 
 			if cause == "" && plan != nil {
@@ -232,7 +232,7 @@ func (l *Ledger) Awaited(plan Plan) (ends windows.Span, pending bool) {
 		first = min(first, e.Ends.First())
 		last = max(last, e.Ends.Last())
 	}
-	for _, r := range l.unfinished() {
+	for _, r := range l.unheld() {
 		first = min(first, r.nextEnd(plan))
 		last = max(last, r.Left.Last())
 	}
@@ -244,7 +244,7 @@ func (l *Ledger) Awaited(plan Plan) (ends windows.Span, pending bool) {
 func (l *Ledger) Abandon(cause string, now time.Time) bool {
 	hadWork := len(l.Queue()) > 0 || l.Rest != nil
 	l.GiveUpQueue(now)
-	l.Rest = nil
+	l.dropRest()
 
 	for _, r := range l.Running() {
 		if !r.Accept { // that needs no plan
@@ -265,6 +265,8 @@ func (l *Ledger) GiveUpQueue(now time.Time) {
 
 // Retire returns the ledger of a pipeline that has been deleted. A new pipeline of that name repairs its pending windows.
 func (l *Ledger) Retire() *Ledger {
+	l.dropRest()
+
 	queue := Set(l.Queue().With(doubts.AnyTime{}))
 	return &Ledger{
 		Edition: l.Edition, Reach: l.Reach, Pending: queue, Pinned: l.Pinned,

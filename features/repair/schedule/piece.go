@@ -101,7 +101,7 @@ func (l *Ledger) Next(plan Plan, closed windows.Tick, now time.Time) (Piece, boo
 		p.Ends = p.Ends.Common(windows.UpTo(closed))
 		ready = append(ready, p)
 	}
-	for _, r := range l.unfinished() {
+	for _, r := range l.unheld() {
 		if p, due := l.nextPiece(plan, r, closed); due {
 			ready = append(ready, p)
 		}

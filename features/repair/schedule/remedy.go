@@ -77,16 +77,20 @@ func (l *Ledger) advance(r *Request) Set {
 }
 
 // remedyPiece makes step 2. left must not be empty.
-func (r *Request) remedyPiece(plan Plan, left Set, closed windows.Tick) Piece {
+func (l *Ledger) remedyPiece(plan Plan, r *Request, left Set, closed windows.Tick) Piece {
 	p := left.oldest(plan, size{length: r.size.length})
 	p.Ends = p.Ends.Common(windows.UpTo(closed))
 
 	// Only a piece for all devices replaces the rows of other windows. And the request's progress is a time, so a
 	// piece cannot leave some of its devices to the next piece.
 	inPiece := doubts.Set(left).Within(p.Ends)
+	for _, t := range l.Tables {
+		inPiece = append(inPiece, t.WithSuccessors(t.Entries.Where(doubts.Entry.IsAccepted)).Within(p.Ends)...)
+	}
+
+	otherRows := []reasons.Code{reasons.OtherShape, reasons.AcceptedRows, reasons.WithdrawsRow, reasons.OpenSuccessor}
 	hasOtherRows := slices.ContainsFunc(inPiece, func(e doubts.Entry) bool {
-		metOtherRows := slices.Contains([]reasons.Code{reasons.OtherShape, reasons.WithdrawsRow, reasons.OpenSuccessor}, e.Obstacle.Code)
-		return metOtherRows || tables.HasOtherEnds(e.Cause.Code)
+		return slices.Contains(otherRows, e.Obstacle.Code) || tables.HasOtherEnds(e.Cause.Code)
 	})
 	if hasOtherRows || len(p.Devices) >= doubts.MaxEntries {
 		p.Devices = nil

@@ -96,7 +96,7 @@ func (l *Ledger) nextPiece(plan Plan, r *Request, closed windows.Tick) (Piece, b
 
 	p := Piece{Ends: r.size.endsAfter(plan, r.Left.After).Common(r.Left).Common(windows.UpTo(closed)), Repair: tables.Range}
 	if r.Doubtful {
-		p = r.remedyPiece(plan, doubtful, closed)
+		p = l.remedyPiece(plan, r, doubtful, closed)
 		p.Repair = tables.Remedy
 	}
 
@@ -120,6 +120,23 @@ func (l *Ledger) unfinished() []*Request {
 		return l.Running()
 	}
 	return append(l.Running(), l.Rest)
+}
+
+// unheld returns the unfinished requests that may go on. Rest waits for a reread, because it passes each window only
+// once, and no automatic repair computes a window that it has skipped.
+func (l *Ledger) unheld() []*Request {
+	if l.Rest != nil && l.Rest.Doubtful && slices.ContainsFunc(l.Tables, (*tables.Table).HoldsUpRemedy) {
+		return l.Running()
+	}
+	return l.unfinished()
+}
+
+// dropRest ends Rest. No window stays pending for it.
+func (l *Ledger) dropRest() {
+	l.Rest = nil
+	for _, t := range l.Tables {
+		t.EndWait()
+	}
 }
 
 // Request adds a request, unless the ledger has a request with the same ID.
@@ -158,7 +175,7 @@ func (l *Ledger) Cancel(id string) {
 		}
 	}
 	if id == "" {
-		l.Rest = nil
+		l.dropRest()
 	}
 }
 
@@ -169,7 +186,7 @@ func (l *Ledger) Conclude(plan Plan, due windows.Tick) (changed bool) {
 		l.advance(l.Rest)
 	}
 	if l.Rest != nil && l.Rest.Left.IsEmpty() {
-		l.Rest = nil
+		l.dropRest()
 		changed = true
 	}
 

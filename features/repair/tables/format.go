@@ -27,9 +27,15 @@ type storedTable struct {
 	Known   bool                `json:"known,omitempty"`
 	TopicID string              `json:"topicId,omitempty"`
 	Begin   *windows.Tick       `json:"begin,omitempty"`
+	Covered []storedEnds        `json:"covered,omitempty"`
 	Noted   uint64              `json:"noted,omitempty"`
 	Types   map[string]SeenType `json:"types,omitempty"`
 	Entries []storedEntry       `json:"entries,omitempty"`
+}
+
+type storedEnds struct {
+	First windows.Tick `json:"first"`
+	Last  windows.Tick `json:"last"`
 }
 
 type storedEntry struct {
@@ -73,6 +79,9 @@ func (t *Table) Encode() ([]byte, error) {
 	if t.Begin != windows.Never {
 		s.Begin = &t.Begin
 	}
+	for _, ends := range t.Covered {
+		s.Covered = append(s.Covered, storedEnds{ends.First(), ends.Last()})
+	}
 
 	for _, e := range t.Entries {
 		s.Entries = append(s.Entries, storedEntry{
@@ -96,6 +105,9 @@ func Decode(value []byte) (*Table, error) {
 	t := &Table{Pipeline: s.Pipeline, Topic: s.Topic, Layout: s.Layout, Known: s.Known, TopicID: s.TopicID, Begin: windows.Never, Noted: s.Noted, Types: s.Types}
 	if s.Begin != nil {
 		t.Begin = *s.Begin
+	}
+	for _, ends := range s.Covered {
+		t.Covered = t.Covered.With(windows.Between(ends.First, ends.Last))
 	}
 
 	for _, e := range s.Entries {

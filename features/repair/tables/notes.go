@@ -37,13 +37,24 @@ func (t *Table) SeeTopic(id string, stamps *settings.Stamps, hasReaders bool, no
 	if hasReaders {
 		t.Add(t.Past(windows.UpTo(now)), reasons.Reason{Code: reasons.TopicReplaced}, now)
 	} else {
-		t.Begin = now
+		t.Begin, t.Covered = now, nil
 	}
 }
 
 // Past returns the windows of a span that are not older than the table.
-func (t *Table) Past(ends windows.Span) doubts.Set {
-	ends.After = max(ends.After, t.Begin)
+func (t *Table) Past(ends windows.Span) doubts.Set { return t.windowsAfter(t.Begin, ends) }
+
+// Claimed is like [Table.Past], but also has the older windows in which a repair of a range has found no row. Other
+// input or another query can give them one.
+func (t *Table) Claimed(ends windows.Span) doubts.Set {
+	if len(t.Covered) == 0 {
+		return t.Past(ends)
+	}
+	return t.windowsAfter(min(t.Begin, t.Covered[0].After), ends)
+}
+
+func (t *Table) windowsAfter(begin windows.Tick, ends windows.Span) doubts.Set {
+	ends.After = max(ends.After, begin)
 	if t.Output != nil {
 		ends = t.Output.Trim(ends)
 	}
@@ -125,7 +136,11 @@ func (t *Table) Take(n settings.Note, s Sight, switched, now windows.Tick) (pend
 		ends.Until = t.Grid().NextEnd(ends.Last() - 1) // the window that replaces the last of the earlier rows
 	}
 
-	where := t.Past(ends)
+	where := t.Claimed(ends)
+	if n.Cause.LosesRows() { // an empty window has had no row to lose
+		where = t.Past(ends)
+	}
+
 	if n.Pending {
 		t.Reopen(where, now)
 		return where

@@ -35,6 +35,11 @@ func (t *Table) Curable() doubts.Set {
 	return t.Entries.Where(func(e doubts.Entry) bool { return e.IsOpen() && !e.AwaitsReread() })
 }
 
+// stale returns the windows that await a reread, unless the owner has accepted them.
+func (t *Table) stale() doubts.Set {
+	return t.Entries.Where(func(e doubts.Entry) bool { return e.IsOpen() && e.AwaitsReread() })
+}
+
 // Frozen returns the windows that no automatic repair writes. That includes those which await a remedy.
 func (t *Table) Frozen() doubts.Set {
 	return t.Entries.Where(func(e doubts.Entry) bool { return e.Accepted || e.State != doubts.Incomplete })
@@ -62,7 +67,7 @@ func (t *Table) BeginPiece(repair Repair) *Guard {
 		g.frozen = t.Entries.Where(doubts.Entry.IsAccepted).Without(wanted)
 
 		// Before the reread, a query with a renamed field would count only the new readings.
-		g.awaiting = t.Entries.Where(func(e doubts.Entry) bool { return e.IsOpen() && e.AwaitsReread() })
+		g.awaiting = t.stale()
 	case Range:
 	}
 
@@ -73,19 +78,25 @@ func (t *Table) BeginPiece(repair Repair) *Guard {
 // Skips reports whether the piece must leave alone any of some windows of a device.
 func (g *Guard) Skips(device string, ends windows.Span) bool {
 	// A set cannot leave out one device, so an entry for all devices can still have a wanted window.
-	isWanted := device != "" && ends.First() == ends.Last() && g.wantedIndex.Overlaps(device, ends)
+	isWanted := device != "" && ends.First() == ends.Last() && g.Wants(device, ends)
 	isFrozen := !isWanted && g.frozenIndex.Overlaps(device, ends)
-	return isFrozen || g.awaitingIndex.Overlaps(device, ends)
+	return isFrozen || g.Awaits(device, ends)
 }
 
-// Joins reports whether the piece may write some windows of a device that together replace an earlier row, although it
-// skips a part of them. A row is replaced whole or not at all, so the accepted part would block the remedy forever.
-func (g *Guard) Joins(device string, ends windows.Span) bool {
-	return g.wantedIndex.Overlaps(device, ends) && !g.awaitingIndex.Overlaps(device, ends)
+// Wants reports whether the piece is a remedy for any of some windows of a device.
+func (g *Guard) Wants(device string, ends windows.Span) bool {
+	return g.wantedIndex.Overlaps(device, ends)
+}
+
+// Awaits reports whether the piece skips any of some windows of a device because they await a reread.
+func (g *Guard) Awaits(device string, ends windows.Span) bool {
+	return g.awaitingIndex.Overlaps(device, ends)
 }
 
 // Settle removes the windows that a finished piece has computed, and adds what it has found out.
 func (t *Table) Settle(p Piece, g *Guard, found recompute.Findings, now windows.Tick) {
+	t.beginCovering(now)
+
 	covered := doubts.Set{{Ends: found.Computed}}
 	if p.Devices != nil {
 		covered = nil
@@ -138,8 +149,12 @@ func (t *Table) Settle(p Piece, g *Guard, found recompute.Findings, now windows.
 	t.set(slices.Concat(t.Entries, marked))
 	t.noteRewritten(rewritten, now)
 
-	if len(found.Written) > 0 {
-		t.Begin = min(t.Begin, found.Written.Span().After)
+	// A row that is missing is as much a part of the table as a written row.
+	if rows := slices.Concat(found.Written, marked); len(rows) > 0 {
+		t.Begin = min(t.Begin, rows.Span().After)
+	}
+	if p.Repair == Range {
+		t.cover(found.Computed)
 	}
 }
 
@@ -170,6 +185,7 @@ func (t *Table) newlyIncomplete(repair Repair, found recompute.Findings) doubts.
 
 	// A range may reach back before the pipeline's start, where no restore has marked the windows without rows.
 	lost := found.Lacking.Where(func(e doubts.Entry) bool { return e.Obstacle.Code == reasons.LostToRestore })
+	lost = slices.Concat(lost, t.unfilled(found))
 	incomplete := slices.Concat(found.Marked.Without(lost), lost)
 
 	// The owner has agreed to the earlier rows, and not to those that the range has written.

@@ -17,7 +17,7 @@ import (
 //   - Only [Table.Settle], [Table.Accept] and the end of the rows take the doubt from a window. A reread hands its
 //     windows over to the queue.
 //   - A window that a repair keeps stays as it is, and gets the obstacle. Keeping a window adds no doubt,
-//     unless the repair was to replace its twins.
+//     unless the repair was to replace its twins, or to compute the window for the first time.
 //   - What enters during a piece outlasts that piece, whose scan may have missed the cause.
 //
 // Why not store the doubt in each row's label: a missing row has no label, and an edit would have to write every row
@@ -33,6 +33,9 @@ type Table struct {
 	TopicID string
 	// Begin is a time before all rows that the table has had, or [windows.Never].
 	Begin windows.Tick
+	// Covered has the ends of the windows that the live pipeline or a repair of a range has computed. It is nil before
+	// the first piece.
+	Covered windows.Spans
 	// Noted is the stamp of the newest note that the table has taken.
 	Noted uint64
 	// Types has the device types as the table has last seen them.
@@ -148,6 +151,21 @@ func (t *Table) Await(ends windows.Span, now windows.Tick) {
 
 	others := t.without(awaited)
 	t.set(slices.Concat(others, awaited.Changed(func(e *doubts.Entry) { e.State, e.Obstacle, e.Since = doubts.Pending, reasons.Reason{}, now })))
+}
+
+// awaited returns the entries that [Table.Await] has made pending.
+func (t *Table) awaited() doubts.Set {
+	return t.Entries.Where(func(e doubts.Entry) bool { return e.IsOpen() && e.State == doubts.Pending })
+}
+
+// HoldsUpRemedy reports whether a remedy would skip some of the windows that await it, because they await a reread too.
+func (t *Table) HoldsUpRemedy() bool { return len(t.awaited().Common(t.stale())) > 0 }
+
+// EndWait makes the windows outdated again that still await a remedy, because none is due any more.
+func (t *Table) EndWait() {
+	if awaited := t.awaited(); len(awaited) > 0 {
+		t.set(slices.Concat(t.without(awaited), awaited.Changed(func(e *doubts.Entry) { e.State = doubts.Outdated })))
+	}
 }
 
 // Accept ends the warnings about the table's own windows, and about those that it has inherited. It returns the

@@ -127,6 +127,7 @@ func TestADoubtExpiresOnlyWithItsRows(t *testing.T) {
 func TestTheFormatPageHasTheBytesOfATable(t *testing.T) {
 	table := newTable()
 	table.TopicID, table.Noted, table.Types = "6f1c", 7, map[string]SeenType{"meter": {Drivers: []uint32{11}, Stale: 5}}
+	table.Covered = windows.SpansOf(span(1, 2))
 	table.Add(at("", 1, 1), because(reasons.QueryChanged), 3*hour)
 	table.Accept(nil, 3*hour)
 	table.add(at("m1", 2, 2), doubts.Doubt{

@@ -118,7 +118,7 @@ func (t *Table) seeExpired(use pastsql.TypeUse, hasChanged bool, oldest, now win
 
 // awaiting returns the windows that can have counted the stale readings of a type, whatever their devices.
 func (t *Table) awaiting(use pastsql.TypeUse) doubts.Set {
-	return t.Past(t.Affected(t.Output.InputOf(use.Arrived, use.Measured)))
+	return t.Claimed(t.Affected(t.Output.InputOf(use.Arrived, use.Measured)))
 }
 
 // seeStale replaces the windows that await the reread of a type, and returns those that no longer do.

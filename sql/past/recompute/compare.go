@@ -174,7 +174,7 @@ func (r *repair) compare(p *pair) error {
 
 // skips reports whether the piece must leave alone any of some windows.
 func (r *repair) skips(t *topic, device string, ends windows.Span) bool {
-	return r.piece.Skips != nil && r.piece.Skips(t.name, device, ends)
+	return r.piece.Skips.has(t.name, device, ends)
 }
 
 // correct emits the change that makes the table show the computed row, or no row if none was computed.

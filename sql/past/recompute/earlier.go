@@ -248,20 +248,32 @@ func (r *repair) isStray(record *history.Row) bool {
 	return !isObject || (labelsAll && duringRun)
 }
 
-// deviceOfEarlier returns the only value in the group of an earlier row that is known as a device, or "".
-func (r *repair) deviceOfEarlier(t *topic, label *rowid.Label) (device string) {
-	for _, v := range r.groupOf(label) {
-		if v.Kind() != windows.String || v.Str() == "" {
-			continue
-		}
-		if r.devices[v.Str()] || t.outputs[0].obstacles.byDevice[v.Str()] != nil {
-			if device != "" {
-				return ""
-			}
-			device = v.Str()
-		}
+// placeOfDevice returns the index of the only value in a group that is known as a device, or -1.
+func (r *repair) placeOfDevice(t *topic, group []windows.Value) int {
+	isDevice := func(v windows.Value) bool {
+		isName := v.Kind() == windows.String && v.Str() != ""
+		return isName && (r.devices[v.Str()] || t.outputs[0].obstacles.byDevice[v.Str()] != nil)
 	}
-	return device
+
+	place := slices.IndexFunc(group, isDevice)
+	if slices.ContainsFunc(group[place+1:], isDevice) {
+		return -1
+	}
+	return place
+}
+
+// deviceOfEarlier returns the device in the group of an earlier row, or "".
+func (r *repair) deviceOfEarlier(t *topic, label *rowid.Label) string {
+	group := r.groupOf(label)
+	place, isKnown := t.devicePlaces[originOf(label)]
+	if !isKnown {
+		place = r.placeOfDevice(t, group)
+	}
+
+	if place < 0 || place >= len(group) || group[place].Kind() != windows.String {
+		return ""
+	}
+	return group[place].Str()
 }
 
 // deviceOfSuccessors returns the device of the output's rows that replace an earlier row, or "".
@@ -270,24 +282,6 @@ func (r *repair) deviceOfSuccessors(out *output, label *rowid.Label) string {
 		return ""
 	}
 	return r.deviceOfEarlier(out.topic, label)
-}
-
-// joins reports whether the piece may add all successors of an earlier row.
-func (r *repair) joins(out *output, device string, successors windows.Span) bool {
-	if out.deviceKey >= 0 && device == "" { // the doubt of one device must not end the accept of another
-		return false
-	}
-	return r.piece.Joins != nil && r.piece.Joins(out.topic.name, device, successors)
-}
-
-// noteJoined adds the successors of an earlier row to a set, if the piece would otherwise skip some of them.
-func (r *repair) noteJoined(t *topic, label *rowid.Label, joined *doubts.Builder) {
-	for _, out := range t.outputs {
-		device, ends := r.deviceOfSuccessors(out, label), out.successors(label)
-		if r.skips(t, device, ends) && r.joins(out, device, ends) {
-			joined.Add(device, ends, doubts.Doubt{})
-		}
-	}
 }
 
 // mayForce reports whether the owner's consent withdraws an incomplete earlier row, although a sink may have a complete
@@ -326,10 +320,11 @@ func (r *repair) obstacleTo(t *topic, earlier *row) *obstacle {
 			return &obstacle{cause: causeOf(missingInput, reasons.OpenSuccessor)}
 		}
 
-		device := r.deviceOfSuccessors(out, &earlier.label)
-		if r.skips(t, device, ends) && !r.joins(out, device, ends) { // the successors would cover only a part of the row
-			return &obstacle{cause: causeOf(missingInput, reasons.OtherShape)}
+		if code := r.refusal(out, &earlier.label); code != "" { // the successors would cover only a part of the row
+			return &obstacle{cause: causeOf(missingInput, code)}
 		}
+
+		device := r.deviceOfSuccessors(out, &earlier.label)
 		if o := out.obstacles.find(device, ends, forbids); o != nil {
 			found := *o
 			if mayForce && (o.kind == lostRows || o.kind == incompleteSource) { // so the warning advises --force
@@ -352,6 +347,9 @@ func (r *repair) withdrawEarlier() error {
 		if !r.withdraws() || t.surveyed { // step 1 has found no earlier rows
 			continue
 		}
+		if err := r.study(t); err != nil {
+			return err
+		}
 		if err := r.survey(t); err != nil {
 			return err
 		}
@@ -364,7 +362,7 @@ func (r *repair) withdrawEarlier() error {
 
 			// A crash can have come between a withdrawal and its successors. A row that is kept still blocks them.
 			r.noteJoined(t, label, &joined)
-			if label.Withdrawn {
+			if label.Withdrawn || r.leavesAlone(t, label) {
 				return nil
 			}
 
@@ -404,6 +402,11 @@ func (r *repair) withdrawOrKeep(t *topic, earlier *row) error {
 
 	if found != nil {
 		r.keep(t, found, device, label.End, earlier, isCounted)
+
+		// The table may have its doubt only about a successor, and that successor may have no row to be kept.
+		for _, out := range t.outputs {
+			t.kept.Add(device, out.successors(label), doubts.Doubt{Obstacle: found.reason})
+		}
 		return nil
 	}
 

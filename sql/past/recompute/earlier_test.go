@@ -217,18 +217,3 @@ func TestOverlappingPiecesCountEachRowOnce(t *testing.T) {
 		}
 	}
 }
-
-func TestARowOfAnotherShapeIsReplacedWholeIfOneSuccessorIsWanted(t *testing.T) {
-	r := started(t, sums(byDay), hourly(24, "a", "b"))
-
-	// All windows are accepted, apart from the fifth of a.
-	piece := requested(5, 5)
-	piece.Skips = func(_, device string, ends windows.Span) bool {
-		return device != "a" || ends.First() != hour(5) || ends.Last() != hour(5)
-	}
-	piece.Joins = func(_, device string, ends windows.Span) bool { return device == "a" && ends.Has(hour(5)) }
-
-	if o := r.run(r.compile(sums(byHour)), piece); o.Added != 24 || o.Withdrawn != 1 {
-		t.Errorf("the piece has added %d rows and withdrawn %d, want the 24 hours of a in place of its day", o.Added, o.Withdrawn)
-	}
-}

@@ -36,18 +36,23 @@ type Piece struct {
 	// then gives only the rows of which the table has no version, and the caller writes none of them.
 	Open bool
 
-	// Skips reports whether the piece must leave alone any of some windows of a result topic. The device is "" for
-	// a row of several devices. Skips may be nil.
-	Skips func(topic, device string, ends windows.Span) bool
-	// Joins reports whether the piece may add all successors of an earlier row, although Skips has some of them.
-	// Joins may be nil.
-	Joins func(topic, device string, successors windows.Span) bool
+	// Skips has the windows that the piece must leave alone. Wants has those in doubt, for whose sake the piece may
+	// add skipped successors of the same earlier rows. Awaits has the skipped windows that it may add in no case.
+	Skips, Wants, Awaits Windows
 	// DryRun says that the caller writes none of the changes.
 	DryRun bool
 	// Careful keeps a row that would be withdrawn, or lose a value.
 	Careful bool
 	// Force also replaces a row that may have counted late readings which were lost afterwards.
 	Force bool
+}
+
+// Windows reports whether a set has any of some windows of a result topic. The device is "" for a row of several
+// devices. Nil is the empty set.
+type Windows func(topic, device string, ends windows.Span) bool
+
+func (set Windows) has(topic, device string, ends windows.Span) bool {
+	return set != nil && set(topic, device, ends)
 }
 
 // Options configure one run.

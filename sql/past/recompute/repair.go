@@ -67,7 +67,10 @@ type topic struct {
 
 	kept, marked, written doubts.Builder // see [Findings]
 
-	joined doubts.Index // the skipped windows whose missing rows may be added; see [Piece.Joins]
+	// See accepted.go.
+	bundles      map[origin]windows.Spans
+	devicePlaces map[origin]int
+	joined       doubts.Index // the skipped windows whose missing rows may be added
 }
 
 // NextEnd implements [doubts.Grid].
