@@ -18,6 +18,8 @@ import (
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/reasons"
 )
@@ -26,8 +28,10 @@ import (
 func newAmendments(p *hub.Parts, needs Needs, past pastsql.Service, rewriting *rewriter) *amend.Service {
 	o := amend.Options{
 		Store: rewriting.corrections, Reader: rewriting.Reader, Fleet: p.Actors.Registry, Types: needs.Types,
-		Ready:  func() error { return p.Actors.CheckLevel(actors.LevelCorrections, "corrections of the past") },
-		Mark:   func(ctx context.Context, c corrections.Change) error { return markChange(ctx, p, c) },
+		Ready: func() error { return p.Actors.CheckLevel(actors.LevelCorrections, "corrections of the past") },
+		Mark: func(ctx context.Context, c corrections.Change, timesIn amend.TimesIn) error {
+			return markChange(ctx, p, c, timesIn)
+		},
 		Advice: func(c corrections.Change) []string { return adviceOn(p, c) },
 		Keeps: func(ctx context.Context) (time.Duration, error) {
 			kept, err := past.Keeps(ctx, history.Devices)
@@ -57,7 +61,7 @@ func (w *rewriter) Corrected(row *history.Row) ([]byte, error) {
 }
 
 // markChange implements [amend.Options.Mark].
-func markChange(ctx context.Context, p *hub.Parts, c corrections.Change) error {
+func markChange(ctx context.Context, p *hub.Parts, c corrections.Change, timesIn amend.TimesIn) error {
 	shared := p.Actors.SharedSettings()
 	if err := shared.CatchUpShared(ctx); err != nil {
 		return err
@@ -77,7 +81,7 @@ func markChange(ctx context.Context, p *hub.Parts, c corrections.Change) error {
 	readers, err := importReaders(p)
 	var list []marks.Mark
 	for i := range readers {
-		list = append(list, marksOfChange(&readers[i], c)...)
+		list = append(list, marksOfChange(&readers[i], c, timesIn)...)
 	}
 
 	if len(list) == 0 {
@@ -87,17 +91,19 @@ func markChange(ctx context.Context, p *hub.Parts, c corrections.Change) error {
 }
 
 // marksOfChange returns the marks by which a pipeline follows a change.
-func marksOfChange(r *catalog.Repairable, c corrections.Change) []marks.Mark {
+func marksOfChange(r *catalog.Repairable, c corrections.Change, timesIn amend.TimesIn) []marks.Mark {
 	exact := *r
 	exact.OwnTime = false // eventsOf has allowed for that
 
+	changed, isGuess := eventsOf(r, c, timesIn)
+
 	var spans []recorder.DeviceSpan
-	for _, events := range eventsOf(r, c) {
+	for _, events := range changed {
 		spans = append(spans, recorder.DeviceSpan{Device: c.Device, Span: events})
 	}
 
 	// If only the query knows the event times, they may be older than the setting repair although the reading is not.
-	if chosen := c.Correction; chosen != nil && r.OwnTime {
+	if chosen := c.Correction; isGuess {
 		first := windows.TickOfMillis(min(chosen.Arrived.From, chosen.Measured.From))
 		if first >= windows.TickOfMillis(c.Time)-r.Repair {
 			exact.Repair += max(r.Repair, r.Late)
@@ -113,13 +119,14 @@ func marksOfChange(r *catalog.Repairable, c corrections.Change) []marks.Mark {
 	return list
 }
 
-// eventsOf returns the event times at which a change can affect a pipeline's rows.
-func eventsOf(r *catalog.Repairable, c corrections.Change) (events []windows.Span) {
+// eventsOf returns the event times at which a change can affect a pipeline's rows. It reports whether it has had to
+// include all times that a late reading can have. timesIn may be nil.
+func eventsOf(r *catalog.Repairable, c corrections.Change, timesIn amend.TimesIn) (events []windows.Span, isGuess bool) {
 	if c.Correction == nil {
 		if slices.ContainsFunc(c.Tags, r.Plan.ReadsTag) {
 			events = append(events, c.Period.Span())
 		}
-		return events
+		return events, false
 	}
 
 	// The corrected fields do not narrow this, because a reread may have renamed them, and a value can bring a voided
@@ -132,11 +139,31 @@ func eventsOf(r *catalog.Repairable, c corrections.Change) (events []windows.Spa
 			events = append(events, chosen.Arrived.Span())
 		case leaf.TimedByMeasurement():
 			events = append(events, chosen.Measured.Span())
-		default: // only the query knows the event times
-			events = append(events, chosen.Arrived.Span().Join(chosen.Measured.Span()).Widen(max(r.Repair, r.Late), r.Early))
+		default:
+			times, isKnown := ownTimesOf(r, leaf, chosen, timesIn)
+			events, isGuess = append(events, times...), isGuess || !isKnown
 		}
 	}
-	return events
+	return events, isGuess
+}
+
+// ownTimesOf returns the event times that a leaf with its own TIMESTAMP BY can have given to the readings of a
+// correction. It reports false if only the query knows them.
+func ownTimesOf(r *catalog.Repairable, leaf *sql.Query, c *corrections.Correction, timesIn amend.TimesIn) (times windows.Spans, isKnown bool) {
+	arrived := c.Arrived.Span()
+	if readsMember := leaf.TimeColumn != "" && r.Format == pipeline.JSON; readsMember && timesIn != nil {
+		times, isKnown = timesIn(leaf.TimeColumn)
+	}
+	if !isKnown {
+		return windows.SpansOf(arrived.Join(c.Measured.Span()).Widen(max(r.Repair, r.Late), r.Early)), false
+	}
+
+	// The pipeline leaves out an early reading, or gives it the latest time that is allowed.
+	latest := windows.Between(arrived.First()+r.Early, arrived.Last()+r.Early)
+	if r.OnEarly == "clamp" && times.Overlaps(windows.Since(latest.First())) {
+		times = times.With(latest)
+	}
+	return times.Within(windows.UpTo(latest.Last())), true
 }
 
 // adviceOn implements [amend.Options.Advice].
@@ -145,7 +172,7 @@ func adviceOn(p *hub.Parts, c corrections.Change) (list []string) {
 
 	for i := range all {
 		r := &all[i]
-		events := eventsOf(r, c)
+		events, _ := eventsOf(r, c, nil)
 		if len(events) == 0 || r.Repair != 0 || !readsAnyField(r, c.Correction) {
 			continue
 		}

@@ -35,7 +35,8 @@ func (s *Service) announceNow(ctx context.Context, c corrections.Change) {
 }
 
 func (s *Service) announce(ctx context.Context, c corrections.Change) error {
-	if err := s.Mark(ctx, c); err != nil {
+	timesIn := func(member string) (windows.Spans, bool) { return s.timesIn(ctx, c, member) }
+	if err := s.Mark(ctx, c, timesIn); err != nil {
 		return fmt.Errorf("cannot start the repairs: %w", err)
 	}
 	if c.Correction == nil {

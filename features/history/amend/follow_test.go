@@ -46,7 +46,7 @@ func newRig(t *testing.T, bodies ...string) *rig {
 	r.Service = New(Options{
 		Store: corrections.NewStore(r), Reader: r, Fleet: fleet{rig: r}, Types: func() pastsql.Types { return nil },
 		Ready: func() error { return nil }, Advice: func(corrections.Change) []string { return nil },
-		Mark: func(context.Context, corrections.Change) error {
+		Mark: func(context.Context, corrections.Change, TimesIn) error {
 			r.marked++
 			return r.markErr
 		},

@@ -37,7 +37,7 @@ type Options struct {
 	// Ready fails until all nodes know corrections.
 	Ready func() error
 	// Mark starts the repairs for a change, and Advice names the pipelines that will not follow it.
-	Mark   func(context.Context, corrections.Change) error
+	Mark   func(context.Context, corrections.Change, TimesIn) error
 	Advice func(corrections.Change) []string
 	// File gives the rows of some devices in the history's files their corrected readings. It is nil without a history.
 	File func(ctx context.Context, devices []string, arrived windows.Span) error
