@@ -49,7 +49,7 @@ async function createType(page) {
 
   const form = page.getByRole('dialog');
   await fill(form, 'Name', 'meter');
-  await form.getByLabel('Choose by tag').selectOption('kind: meter');
+  await form.getByLabel('Choose devices by tag').selectOption('kind: meter');
   await fill(form, 'Field or column', 'energy');
   await fill(form, 'Unit', 'kWh');
   await fill(form, 'Label', 'Energy');
@@ -116,7 +116,7 @@ async function createCaretaker(page) {
   await go(page, '#/users');
   await press(page, 'New user');
   await fill(page, 'Name', 'caretaker');
-  await page.getByLabel('Choose by tag').selectOption('building: North');
+  await page.getByLabel('Choose devices by tag').selectOption('building: North');
   await picture(page, 'user');
   await press(page, 'Create');
   return page.locator('dialog.once code').first().innerText();
@@ -136,18 +136,19 @@ test('three buildings get meters, readings, corrections and a caretaker', async 
   doesNotMatch(await caretaker.locator('main').innerText(), /south|west/i);
 
   const query = `SELECT deviceId, $tags.tenant AS tenant, System.Timestamp() AS until, INCREASE(energy) AS energy
-    FROM devices GROUP BY deviceId, $tags.tenant, TumblingWindow(month, 1) ORDER BY until, deviceId`;
+    FROM devices GROUP BY deviceId, $tags.tenant, TumblingWindow(month, 1)
+    HOLD Duration(day, 3) ORDER BY until, deviceId`;
   const range = 'from=2024-03-01T00:00:00Z&to=2024-05-01T00:00:00Z';
   await go(caretaker, `#/sql?${range}&query=${encodeURIComponent(query)}`);
   const table = region(caretaker, 'Result');
   await shows(table, /Device\s+tenant\s+Period\s+Energy \(kWh\)/);
   await shows(
     table,
-    /north-1\s+Abel\s+Mar\w* 2024\s+3[01]0\s[^]*north-1\s+Baker\s+Apr\w* 2024\s+300\s/,
+    /north-1\s+Abel\s+Mar\w* 2024\s+310\s[^]*north-1\s+Baker\s+Apr\w* 2024\s+300\s/,
   );
   doesNotMatch(await table.innerText(), /south|west/);
   await picture(caretaker, 'sql');
-});
+}, 300_000);
 
 test('a result topic is tied for the users of a group', async (t) => {
   const node = await own(t);

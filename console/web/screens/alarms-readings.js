@@ -99,12 +99,7 @@ export function readingsSection(ctx, alarm) {
         'p',
         {},
         h('span', {}, title),
-        last &&
-          h(
-            'b',
-            { class: 'm' },
-            presentValue([json(value, { longest: 80 }), unit && ` ${unit}`], last),
-          ),
+        last && h('b', {}, presentValue([json(value, { longest: 80 }), unit && ` ${unit}`], last)),
         last?.time && h('small', {}, 'Latest value, from ', time(last.time)),
       ),
       plot(name, title, unit),

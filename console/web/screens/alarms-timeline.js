@@ -157,7 +157,7 @@ export function timeline(redraw, scope) {
     });
     return h(
       'div',
-      { class: 'm name', title: text },
+      { class: 'name', title: text },
       shape,
       scope === 'hub' ? h('a', { href: alarmHref(lane) }, text) : h('span', {}, text),
     );

@@ -32,7 +32,7 @@ export function open(page, place, signal) {
   const table = rows({
     label: 'Records', signal, dense: true, key: (/** @type {LogRecord} */ r) => `${r.partition}:${r.offset}`,
     columns: [{ title: 'Time', width: '120px' }, { title: 'Key', width: 'minmax(0, 1fr)' }, { title: 'Detail', width: 'minmax(0, 5fr)' }, { title: 'Pipeline', width: 'minmax(0, 2fr)' }],
-    cells: (r) => [time(r.timestamp), r.key ?? '–', describe(r).slice(0, 500), String(of(r).pipeline ?? '–')],
+    cells: (r) => [time(r.timestamp), r.key ?? '–', h('span', { class: 'words' }, describe(r).slice(0, 500)), String(of(r).pipeline ?? '–')],
     choose: (r) => { state.chosen = r; redraw(); },
   });
   const newestFirst = (/** @type {LogRecord} */ a, /** @type {LogRecord} */ b) => ms(b.timestamp) - ms(a.timestamp);

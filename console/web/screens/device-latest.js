@@ -22,6 +22,9 @@ import { seconds } from './telemetry-time.js';
 const BUSY = 1000;
 const IDLE = 10_000;
 
+/** The characters that fit into one line of a tile. */
+const LONG = 12;
+
 /** @typedef {import('../api').LatestValues} Latest */
 
 /** @param {import('./device.js').Context} ctx */
@@ -59,7 +62,10 @@ export function latestSection(ctx) {
       h('th', { scope: 'row', title: field.label && label(names) }, field.label || label(names)),
       h(
         'td',
-        { class: 'value', title: shown !== value && String(value) },
+        {
+          class: text.length > LONG ? 'value long' : 'value',
+          title: shown !== value && String(value),
+        },
         presentValue([text, field.unit && ` ${field.unit}`], present),
       ),
       h('td', { class: 'n' }, time && h('time', { datetime: iso(time), title: iso(time) }, words)),

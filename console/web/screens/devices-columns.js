@@ -90,8 +90,11 @@ export function headings(sortBy) {
           ? caption(describe(types, parse(field).slice(1)), plain)
           : plain;
         const share = name === plain ? 1.2 : 2.4;
+        const least = Math.min(Math.max(92, 7 * name.length), 128);
         const width =
-          name.length > 8 || isLatest(field) ? `minmax(92px, ${share}fr)` : 'minmax(64px, 1fr)';
+          name.length > 8 || isLatest(field)
+            ? `minmax(${least}px, ${share}fr)`
+            : 'minmax(64px, 1fr)';
         return column(field, name, width, 'chosen');
       }),
       column(

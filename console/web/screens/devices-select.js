@@ -26,7 +26,7 @@ export function selection(query, signal, redraw, wrong) {
     cells: (/** @type {any} */ row) => columns.map((c) => {
       const value = typeof row === 'object' && row && Object.hasOwn(row, c) ? row[c] : undefined;
       if (c === 'deviceId' && typeof value === 'string') return h('a', { class: 'm', href: href('devices', value), tabindex: -1 }, value);
-      return presentValue(value === undefined ? '' : typeof value === 'string' ? value : json(value, { longest: 300 }), presentIn(row, c));
+      return presentValue(value == null ? h('span', { class: 'none' }, '–') : typeof value === 'string' ? value : json(value, { longest: 300 }), presentIn(row, c));
     }),
     open: (row) => { if (row?.deviceId) go('devices', row.deviceId); },
     seen: (_, last) => { if (next && last > found.size - 50) more().catch(failed); },
@@ -41,7 +41,7 @@ export function selection(query, signal, redraw, wrong) {
     names.delete('$present');
     if (names.size !== columns.length) {
       columns = [...names].slice(0, 50);
-      table.columns(columns.map((title) => ({ title, width: 'minmax(88px, 1fr)' })));
+      table.columns(columns.map((title) => ({ title: title === 'deviceId' ? 'Device' : title, width: 'minmax(88px, 1fr)' })));
     }
     table.show([...found.values()]);
     redraw();

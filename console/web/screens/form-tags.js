@@ -58,6 +58,6 @@ export function tagPicker(signal, redraw) {
       h('option', { value: '' }, 'No tag chosen'),
       tags.map(group),
     );
-    return h('div', { key: 'by-tag' }, h('label', {}, 'Choose by tag', select));
+    return h('div', { key: 'by-tag' }, h('label', {}, 'Choose devices by tag', select));
   };
 }

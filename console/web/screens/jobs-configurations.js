@@ -34,7 +34,7 @@ export function configurations(place, signal) {
           : h('table', {}, h('tbody', {}, all.slice(0, MOST).map((c) => {
             const [applied, targeted] = counts(c);
             return h('tr', { key: c.id }, h('td', { class: 'm cut' }, h('button', { type: 'button', class: 'pick', 'aria-pressed': c.id === chosen, click: () => choose(c.id === chosen ? '' : c.id) }, c.id)),
-              h('td', { class: applied < targeted ? 'n m late' : 'n m', title: applied < targeted ? 'Some targeted devices do not have this configuration, because it would exceed a limit or a higher-priority configuration overrides it' : '' }, `${count(applied)} of ${count(targeted)}`));
+              h('td', { class: applied < targeted ? 'n late' : 'n', title: applied < targeted ? 'Some targeted devices do not have this configuration, because it would exceed a limit or a higher-priority configuration overrides it' : '' }, `${count(applied)} of ${count(targeted)}`));
           }))),
         all && all.length > MOST && h('p', { class: 'empty' }, `and ${count(all.length - MOST)} more`),
         command('configuration', 'list')),

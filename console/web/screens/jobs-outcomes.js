@@ -48,7 +48,7 @@ export function outcomes(id, signal) {
   function group(g) {
     const all = state.open.has(g.reason), devices = all ? g.devices.slice(0, 1000) : g.devices.slice(0, SHOWN);
     return h('div', { class: 'reason', key: g.reason },
-      h('p', {}, h('b', { class: g.failed ? 'm bad' : 'm late' }, count(g.devices.length)), ' ', h('code', {}, g.reason), h('span', { class: 'end' },
+      h('p', {}, h('b', { class: g.failed ? 'bad' : 'late' }, count(g.devices.length)), ' ', h('code', {}, g.reason), h('span', { class: 'end' },
         may('create_job') && h('button', { type: 'button', click: () => state.job && out.again(state.job, g.devices.slice(0, 100)) }, g.devices.length > 100 ? 'Retry the first 100 devices' : g.devices.length > 1 ? 'Retry these devices' : 'Retry this device'))),
       h('p', {}, g.words),
       h('p', { class: 'm devices' }, devices.map((d) => h('a', { key: d, href: href('devices', d.split('/')[0]) }, deviceName(d))),

@@ -51,7 +51,7 @@ export function open(page, place, signal) {
       !all.size ? !state.error && waiting('Loading metrics') : h('div', { class: 'panels' }, panels.map((p, i) => {
         const last = latest(p);
         return h('div', { key: p.name, class: 'panel' },
-          h('div', { class: 'm' }, h('button', { type: 'button', class: 'link m', title: 'Show or hide a larger chart', 'aria-pressed': large?.panel === p, click: () => choose(large?.panel === p ? null : p) }, p.title), h('span', { class: p.tone && last ? (p.tone === 'red' ? 'bad' : 'late') : '' }, count(last, p.decimals ?? 0), p.unit && h('small', {}, ` ${p.unit}`))), plots[i].node);
+          h('div', { class: 'caption' }, h('button', { type: 'button', class: 'link', title: 'Show or hide a larger chart', 'aria-pressed': large?.panel === p, click: () => choose(large?.panel === p ? null : p) }, p.title), h('span', { class: p.tone && last ? (p.tone === 'red' ? 'bad' : 'late') : '' }, count(last, p.decimals ?? 0), p.unit && h('small', {}, ` ${p.unit}`))), plots[i].node);
       })),
       command('metrics', large?.panel.name ?? 'messages', '--since', state.span));
   });

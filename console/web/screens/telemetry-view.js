@@ -174,7 +174,7 @@ export function records(page, place, signal, o) {
           : h('button', { type: 'button', click: () => go(NaN) }, 'Show live records ', h('kbd', { 'aria-hidden': 'true' }, '.')),
         h('button', { type: 'button', disabled: !state.shown.length, click: download }, 'Download as JSON Lines'))),
       topicTabs(place),
-      h('div', { class: 'filter' }, h('span', { class: 'm word' }, 'WHERE'), query.node, ...moment(), h('small', { class: 'found m', role: 'status' }, found())),
+      h('div', { class: 'filter' }, h('span', { class: 'm word' }, 'WHERE'), query.node, ...moment(), h('small', { class: 'found', role: 'status' }, found())),
       state.key !== undefined && h('p', { class: 'only' }, 'Showing only records with the key ', h('code', {}, state.key), ' ',
         h('button', { type: 'button', click: () => { state.key = undefined; amend({ key: null }); look(); } }, 'Show all keys')),
       left > 0 && h('p', { class: 'left late', role: 'status' }, `Records are arriving too fast to display. This page skipped ${counted(left, 'record')} in the last second. Add a condition to narrow the results.`),

@@ -109,7 +109,7 @@ test('a tag is backdated, and a long list of periods is shown in parts', async (
   await dialog.getByRole('alert').waitFor();
   await dialog.getByLabel('Until').fill('');
   await press(dialog, 'Save');
-  await shows(page, 'Tag periods', /"B"\s+Backdated[^]*now\s+not set\s+the beginning/);
+  await shows(page, 'Tag periods', /\bB\s+Backdated[^]*now\s+not set\s+the beginning/);
   deepEqual((await call('GET', 'twins/flat-1')).tags, { tenant: 'B' });
 
   const periods = Array.from({ length: 5000 }, (_, i) => ({

@@ -135,7 +135,7 @@ test('a device’s values are live text, and the page says when some were droppe
 
   const page = await visit('#/devices/d1?range=1h', { width: 390 }, n);
   const latest = page.getByRole('region', { name: 'Latest values' });
-  await latest.getByRole('row', { name: `note "${markup}‹U+202E›"` }).waitFor();
+  await latest.getByRole('row', { name: `note ${markup}‹U+202E›` }).waitFor();
   await page.locator('.charts').getByText(markup, { exact: true }).first().waitFor();
   equal(await page.locator('main img').count(), 0);
   const note = latest.getByText('The hub has dropped some fields or values');
@@ -204,6 +204,7 @@ test('a fixed range is in the URL, and shows only its messages and its warnings'
   await page.getByRole('button', { name: 'Show', exact: true }).click();
   await page.getByText('1 message', { exact: true }).waitFor();
   await page.reload();
+  await page.getByText('Show the messages as they were sent').click();
   const messages = page.getByRole('list', { name: 'Newest messages' }).locator('code');
   await eventually(async () => deepEqual(await messages.allTextContents(), ['{"before":1}']));
   await page.getByText('The result lacks a.parquet.').waitFor();
