@@ -4538,13 +4538,9 @@ export interface components {
             line: number;
             deviceId: string;
             /** @description A patch of the device. */
-            identity: {
-                [key: string]: unknown;
-            };
+            identity: JSONObject;
             /** @description A patch of the twin. */
-            twin: {
-                [key: string]: unknown;
-            };
+            twin: JSONObject;
             /** @description Why the row cannot be imported. */
             error?: string;
         };
