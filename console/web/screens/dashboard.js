@@ -103,6 +103,10 @@ export async function open(page, { id: name, query }, signal) {
   /** The controls that edit. A wall display has none. */
   const tools = () => (wall.isOn() ? undefined : builder);
   const isEditing = () => Boolean(tools()) && query.get('do') === 'edit';
+  const chosenValues = () =>
+    (ctx.dashboard.variables ?? []).map(
+      (v) => `${v.label || v.name}: ${valueOf(v.name, query, feed.data) || 'All'}`,
+    );
   const zoneNote = () => ctx.dashboard.timeZone && `Times in ${zoneName()}`;
 
   const redraw = view(page, signal, () => {
@@ -175,11 +179,6 @@ export async function open(page, { id: name, query }, signal) {
       said.set(`No file was saved. ${sentence(/** @type {Error} */ (e).message)}`);
     }
   }
-
-  const chosenValues = () =>
-    (ctx.dashboard.variables ?? []).map(
-      (v) => `${v.label || v.name}: ${valueOf(v.name, query, feed.data) || 'All'}`,
-    );
 
   /** Says what a printed page covers. Paper outlives a name such as “Last month”, so it has the dates. */
   function scope() {

@@ -4,6 +4,7 @@ import { now } from '../base/api.js';
 import { PAST_TIMES, pastTime, wall, zoneName } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { NONE, fixed, isNumber, presets, statistics } from './result-choice.js';
+import { inWords } from './result-names.js';
 import { neighbours } from './result-steps.js';
 
 /** @typedef {import('./result-choice.js').Choice} Choice */
@@ -51,7 +52,7 @@ export function columnControls(choice, columns, example, change) {
       ),
     );
   const named = (/** @type {(c: Column) => boolean} */ fits) =>
-    columns.filter(fits).map((c) => [c.name, c.name === 'deviceId' ? 'Device' : c.name]);
+    columns.filter(fits).map((c) => [c.name, inWords(c.name)]);
   return h(
     'div',
     { class: 'columns' },
