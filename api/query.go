@@ -31,6 +31,9 @@ const (
 	headerExplain = "x-gemello-explain"
 )
 
+// HeaderUndecided has [query.Page.Undecided] as JSON, if there is such a device.
+const HeaderUndecided = "x-gemello-undecided"
+
 // Limits of a query's request.
 const (
 	maxQueryBody    = 64 << 10
@@ -115,6 +118,9 @@ func answerQuery(ctx context.Context, c *rest.Call, queries Queries, sealer *cre
 	h.Set(rest.HeaderItemType, itemType(q))
 	if c.R.Header.Get(headerExplain) == "true" {
 		h.Set(headerExplain, string(rest.Marshal(page.Plan)))
+	}
+	if page.Undecided.IsDoubtful() {
+		h.Set(HeaderUndecided, string(rest.Marshal(page.Undecided)))
 	}
 	if page.Next != nil {
 		b, err := page.Next.AppendBinary(nil)

@@ -86,16 +86,16 @@ func rowOf(q *query.Query, r *devices.Row) ([]byte, error) {
 	return d.AppendServiceView(nil), nil
 }
 
-// find visits the next rows that the query's condition lets pass.
+// find visits the next rows that the query's filter lets pass.
 func (p *progress) find(c *devices.Core, q *query.Query, s *search, after string, visit func(*devices.Row) error) (err error) {
 	if s == nil {
 		s = &search{reach: q.Reach()}
 	}
 	p.Next = c.Position()
-	owners := q.Owners()
+	owners, passes := q.Owners(), q.Filter()
 	p.After, p.More, p.Access, err = c.Find(s.reach, after, q.From == query.Modules, scanSlice, func(r *devices.Row) error {
 		p.Scanned++
-		if !q.Match(r.Source()) {
+		if !passes(r.Source()) {
 			return nil
 		}
 		if owners != nil {

@@ -55,10 +55,23 @@ func (qs *Queries) Query(ctx context.Context, q *query.Query, from query.Cursor,
 	if q.Aggregates() {
 		return qs.queryGroups(ctx, q, from, limit)
 	}
+
+	list := qs.queryRows
 	if q.OrderBy != nil {
-		return qs.querySorted(ctx, q, from, limit)
+		list = qs.querySorted
 	}
-	return qs.queryRows(ctx, q, from, limit)
+	page, err := list(ctx, q, from, limit)
+	if err != nil || from != (query.Cursor{}) || !q.MayBeUndecided() {
+		return page, err
+	}
+
+	// The page's own scan can end early, so it has not seen all devices that the condition leaves out.
+	all, err := qs.sumAll(ctx, qs.newSearch(q.Counting()))
+	if err != nil {
+		return query.Page{}, err
+	}
+	page.Undecided = all.Undecided()
+	return page, nil
 }
 
 // scanWidth returns how many partitions a query scans at a time. Unlike other requests, a scan keeps its
@@ -124,10 +137,10 @@ func (qs *Queries) queryRows(ctx context.Context, q *query.Query, from query.Cur
 	return page, nil
 }
 
-// queryGroups aggregates all partitions again for every page: groups change with each
-// device, so none are kept between pages.
-func (qs *Queries) queryGroups(ctx context.Context, q *query.Query, from query.Cursor, limit int) (query.Page, error) {
-	s, all := qs.newSearch(q), q.NewGroups()
+// sumAll aggregates the rows of all partitions.
+func (qs *Queries) sumAll(ctx context.Context, s *search) (*query.Groups, error) {
+	q := s.query
+	all := q.NewGroups()
 	sum := func(ctx context.Context, p int32) (*query.Groups, error) {
 		groups := q.NewGroups()
 		if !rowsOf(q) {
@@ -138,13 +151,28 @@ func (qs *Queries) queryGroups(ctx context.Context, q *query.Query, from query.C
 	// The order is fixed, because a sum of floating-point numbers depends on it.
 	for groups, err := range fanout.InOrder(ctx, qs.registry.Partitions(), qs.scanWidth(), sum) {
 		if err != nil {
-			return query.Page{}, err
+			return nil, err
 		}
 		if err := all.Merge(groups); err != nil {
-			return query.Page{}, err
+			return nil, err
 		}
 	}
+	return all, nil
+}
+
+// queryGroups aggregates all partitions again for every page: groups change with each
+// device, so none are kept between pages.
+func (qs *Queries) queryGroups(ctx context.Context, q *query.Query, from query.Cursor, limit int) (query.Page, error) {
+	s := qs.newSearch(q)
+	all, err := qs.sumAll(ctx, s)
+	if err != nil {
+		return query.Page{}, err
+	}
+
 	page := query.Page{}
+	if !from.Started {
+		page.Undecided = all.Undecided()
+	}
 	last, more := all.Rows(from.After, from.Started, limit, func(row []byte) { page.Rows = append(page.Rows, row) })
 	next := query.Cursor{After: last, Started: true, Rows: from.Rows + len(page.Rows)}
 	if more && (q.Top == 0 || next.Rows < q.Top) {

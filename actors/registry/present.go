@@ -25,6 +25,14 @@ func (reg *Registry) judge() (j Judge) {
 	return j
 }
 
+// Freshness returns the present time and the limits of the present types, or the zero value without types.
+func (reg *Registry) Freshness() query.Freshness {
+	if j := reg.judge(); j != nil {
+		return j.Freshness()
+	}
+	return query.Freshness{}
+}
+
 // WithFreshness returns a query whose rows have the state of their latest values, if q asks for that state.
 func (reg *Registry) WithFreshness(q *query.Query) *query.Query {
 	j := reg.judge()
@@ -43,10 +51,7 @@ func (reg *Registry) Present(ctx context.Context, ref device.Ref) (latest.Presen
 	if err != nil {
 		return latest.Present{}, err
 	}
-	var f query.Freshness
-	if j := reg.judge(); j != nil {
-		f = j.Freshness()
-	}
+	f := reg.Freshness()
 	if len(f.Types) == 0 {
 		return report.At(f.Now, nil), nil
 	}

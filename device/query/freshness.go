@@ -14,6 +14,9 @@ type Freshness struct {
 	Now time.Time
 	// Types are in the order in which they select devices. The list can end after the last type with limits.
 	Types []TypeLimits
+	// Conditions also marks what depends on unfit or stale values through WHERE and GROUP BY. A node of the
+	// release 23b5785d does not set it, because that node cannot read the groups of undecided devices.
+	Conditions bool
 }
 
 // TypeLimits are the limits of the devices that a type selects.
@@ -36,8 +39,9 @@ func (f Freshness) LimitsOf(s Source) latest.Limits {
 const freshnessMark = 2
 
 type sentFreshness struct {
-	Now   int64 // in Unix milliseconds
-	Types []sentLimits
+	Now        int64 // in Unix milliseconds
+	Types      []sentLimits
+	Conditions bool `json:",omitempty"`
 }
 
 type sentLimits struct {
@@ -50,7 +54,7 @@ func (q *Query) appendFreshness(b []byte) []byte {
 		return b
 	}
 	f := q.Freshness()
-	sent := sentFreshness{Now: f.Now.UnixMilli()}
+	sent := sentFreshness{Now: f.Now.UnixMilli(), Conditions: f.Conditions}
 	for _, t := range f.Types {
 		sent.Types = append(sent.Types, sentLimits{[]byte(t.Selector.String()), t.Limits})
 	}
@@ -68,7 +72,7 @@ func cutFreshness(b []byte) (_ func() Freshness, rest []byte, err error) {
 	if err := json.Unmarshal(line, &sent); err != nil {
 		return nil, nil, errorAt("", 0, "the query's limits for stale values are malformed")
 	}
-	f := Freshness{Now: time.UnixMilli(sent.Now)}
+	f := Freshness{Now: time.UnixMilli(sent.Now), Conditions: sent.Conditions}
 	for _, t := range sent.Types {
 		selector, err := parsePrinted(t.Selector)
 		if err != nil {

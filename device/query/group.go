@@ -26,6 +26,11 @@ type Groups struct {
 	byKey map[string]*group
 	bytes int // of the texts in byKey
 	kept  int // of all values that were kept in groups, also of those replaced since
+
+	// undecided has the devices for which the condition is undecided. leftOut has those that the condition did
+	// not select, by the keys of their groups. Such a device must mark its group, but not create it.
+	undecided tally
+	leftOut   map[string]tally
 }
 
 type group struct {
@@ -44,7 +49,7 @@ type partial struct {
 
 // NewGroups returns the groups of no rows.
 func (q *Query) NewGroups() *Groups {
-	g := &Groups{query: q, byKey: map[string]*group{}}
+	g := &Groups{query: q, byKey: map[string]*group{}, leftOut: map[string]tally{}}
 	if q.GroupBy == nil {
 		g.byKey[""] = &group{columns: make([]partial, len(q.Items))}
 	}
@@ -59,16 +64,34 @@ const maxColumnSize = 64
 
 // Size is no less than the length of what AppendBinary appends.
 func (g *Groups) Size() int {
-	return maxColumnSize + g.kept + len(g.byKey)*(1+len(g.query.Items))*maxColumnSize
+	return 2*maxColumnSize + g.kept + (len(g.byKey)*(1+len(g.query.Items))+len(g.leftOut))*maxColumnSize
 }
 
-// Add counts a row that the condition let pass. The error is ErrGroups.
+// Undecided returns the devices for which unfit or stale values leave the condition undecided.
+func (g *Groups) Undecided() Tally { return g.undecided.exported() }
+
+// Add counts a row that [Query.Filter] let pass. The error is ErrGroups.
 func (g *Groups) Add(s Source) error {
 	text, key := "", Value{}
 	if g.query.GroupBy != nil {
 		key = s.Lookup(g.query.GroupBy)
 		text = groupKey(&key)
 	}
+
+	var d *doubter
+	var undecided tally
+	if g.query.Freshness != nil {
+		d = g.query.doubterOf(s)
+		for _, field := range d.undecidedBy(g.query.Where) {
+			undecided = undecided.with(tallyOf(field.state))
+		}
+	}
+	g.undecided.merge(undecided)
+	if undecided != (tally{}) && !g.query.Match(s) {
+		g.leaveOut(text, undecided)
+		return nil
+	}
+
 	into, err := g.at(text, key)
 	if err != nil {
 		return err
@@ -84,10 +107,25 @@ func (g *Groups) Add(s Source) error {
 			g.kept += p.add(it, &v)
 		}
 	}
-	if g.query.Freshness != nil {
-		g.query.tallyRow(s, into)
+	if d != nil {
+		g.query.tallyRow(d, undecided, into)
 	}
 	return nil
+}
+
+// leaveOut adds to the devices that might belong to a group. Beyond the limit of groups, only
+// [Groups.Undecided] has them, so that stale values never make a query fail.
+func (g *Groups) leaveOut(text string, more tally) {
+	t, known := g.leftOut[text]
+	if !known && len(g.leftOut) == MaxGroups {
+		return
+	}
+	if !known {
+		g.kept += len(text)
+	}
+
+	t.merge(more)
+	g.leftOut[text] = t
 }
 
 func (g *Groups) at(text string, key Value) (*group, error) {
@@ -207,6 +245,11 @@ func (it *Item) prefers(v, old *Value) bool {
 
 // Merge adds the groups of other rows of the same query. The error is ErrGroups.
 func (g *Groups) Merge(o *Groups) error {
+	g.undecided.merge(o.undecided)
+	for _, text := range slices.Sorted(maps.Keys(o.leftOut)) {
+		g.leaveOut(text, o.leftOut[text])
+	}
+
 	for _, text := range slices.Sorted(maps.Keys(o.byKey)) {
 		from := o.byKey[text]
 		into, err := g.at(text, from.key)
@@ -260,7 +303,7 @@ func (g *Groups) row(from *group) []byte {
 		dst, empty = appendColumn(dst, g.query.Items[i].Name, &v, empty)
 	}
 	if g.query.Freshness != nil {
-		dst = appendPresent(dst, g.query.presentOfGroup(from), empty)
+		dst = appendPresent(dst, g.query.presentOfGroup(from, g.leftOut[groupKey(&from.key)]), empty)
 	}
 	return append(dst, '}')
 }

@@ -20,6 +20,9 @@ import (
 //	  sum and rest (8 bytes each, little endian)
 //	  best
 //	  the oldest time, and the numbers of unfit and stale values; only with Query.Freshness
+//	only if the condition is undecided for a device, which needs Freshness.Conditions:
+//	  the same three numbers for all such devices, and the number of groups that have left some out
+//	  for each of those groups: the text of its key behind its length, and the three numbers
 //
 // Numbers are unsigned varints. Values are JSON texts behind their length, empty for
 // undefined. The columns are those of the query, which both sides know.
@@ -44,7 +47,23 @@ func (g *Groups) AppendBinary(dst []byte) ([]byte, error) {
 			dst = from.columns[i].appendBinary(dst)
 		}
 	}
+	if g.undecided == (tally{}) {
+		return dst, nil
+	}
+
+	dst = binary.AppendUvarint(g.undecided.appendBinary(dst), uint64(len(g.leftOut)))
+	for _, text := range slices.Sorted(maps.Keys(g.leftOut)) {
+		t := g.leftOut[text]
+		dst = t.appendBinary(append(binary.AppendUvarint(dst, uint64(len(text))), text...))
+	}
 	return dst, nil
+}
+
+func (t *tally) appendBinary(dst []byte) []byte {
+	for _, n := range []uint64{t.oldest, t.unfit, t.stale} {
+		dst = binary.AppendUvarint(dst, n)
+	}
+	return dst
 }
 
 func (v *Value) appendBinary(dst []byte) []byte {
@@ -78,9 +97,7 @@ func (p *partial) appendBinary(dst []byte) []byte {
 		dst = p.best.appendBinary(dst)
 	}
 	if flags&hasTally != 0 {
-		for _, n := range []uint64{p.tally.oldest, p.tally.unfit, p.tally.stale} {
-			dst = binary.AppendUvarint(dst, n)
-		}
+		dst = p.tally.appendBinary(dst)
 	}
 	return dst
 }
@@ -114,6 +131,13 @@ func (q *Query) DecodeGroups(b []byte) (*Groups, error) {
 		}
 	}
 
+	if d.Len() > 0 && q.MayBeUndecided() {
+		g.undecided = d.tally()
+		for left := d.Uvarint(); left > 0 && !d.Failed(); left-- {
+			g.leaveOut(d.Text(), d.tally())
+		}
+	}
+
 	if !d.Done() {
 		return nil, fmt.Errorf("cannot decode the GROUP BY results of a query (%d bytes): %w", size, device.ErrCorrupt)
 	}
@@ -129,6 +153,8 @@ func (d *groupsDecoder) float() float64 {
 	}
 	return 0
 }
+
+func (d *groupsDecoder) tally() tally { return tally{d.Uvarint(), d.Uvarint(), d.Uvarint()} }
 
 func (d *groupsDecoder) value() Value {
 	text := d.Text()
@@ -154,7 +180,7 @@ func (d *groupsDecoder) partial() (p partial) {
 		p.best = d.value()
 	}
 	if flags&hasTally != 0 {
-		p.tally = tally{d.Uvarint(), d.Uvarint(), d.Uvarint()}
+		p.tally = d.tally()
 	}
 	return p
 }

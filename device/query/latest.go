@@ -41,9 +41,10 @@ func LatestPath(names []string) string {
 	return string(b)
 }
 
-// ReadsLatest reports whether the condition or a column reads latest values.
+// ReadsLatest reports whether the condition, GROUP BY or a column reads latest values.
 func (q *Query) ReadsLatest() bool {
-	return readsLatest(q.Where) || slices.ContainsFunc(q.Items, func(it Item) bool { return it.Path != nil && readsLatest(it.Path) })
+	groupsByLatest := q.GroupBy != nil && readsLatest(q.GroupBy)
+	return groupsByLatest || readsLatest(q.Where) || slices.ContainsFunc(q.Items, func(it Item) bool { return it.Path != nil && readsLatest(it.Path) })
 }
 
 func readsLatest(x Expr) (reads bool) {

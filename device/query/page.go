@@ -22,6 +22,9 @@ type Page struct {
 	Rows [][]byte // JSON
 	Next *Cursor  // nil: that was all
 	Plan Plan     // how it was answered
+	// Undecided has the devices for which unfit or stale values leave the condition undecided, whether or not
+	// they are in the answer. Only the first page of a query with Present has it.
+	Undecided Tally
 }
 
 const cursorFormat = 1

@@ -28,6 +28,17 @@ func (it *Item) LatestNames() ([]string, bool) {
 	return namesOf(it.Path.Steps[1:]), true
 }
 
+// latestNames returns the names after "latest.", or nil. The path may be nil.
+func (p *Path) latestNames() []string {
+	if p == nil || p.field != FieldLatest {
+		return nil
+	}
+	return namesOf(p.Steps[1:])
+}
+
+// IsDoubtful reports whether any of the values is unfit or stale.
+func (t Tally) IsDoubtful() bool { return t.Unfit+t.Stale > 0 }
+
 func latestOf(s Source) latest.Values {
 	if twin, ok := s.(*Twin); ok {
 		return twin.Latest
@@ -39,19 +50,22 @@ func latestOf(s Source) latest.Values {
 }
 
 func (q *Query) presentOfRow(s Source) map[string]any {
-	f, values, states := q.Freshness(), latestOf(s), map[string]any{}
-	limits := f.LimitsOf(s)
+	d, states := q.doubterOf(s), map[string]any{}
 	for i := range q.Items {
 		switch names, reads := q.Items[i].LatestNames(); {
 		case len(names) > 0:
-			if state, ok := values.State(names, limits, f.Now); ok {
+			if state, ok := d.values.State(names, d.limits, d.freshness.Now); ok {
 				states[q.Items[i].Name] = state.JSON()
 			}
 		case reads:
-			if doubtful := values.Doubtful(limits, f.Now); len(doubtful) > 0 {
+			if doubtful := d.values.Doubtful(d.limits, d.freshness.Now); len(doubtful) > 0 {
 				states[q.Items[i].Name] = doubtful
 			}
 		}
+	}
+
+	if hidden := q.hiddenStates(d); hidden != nil {
+		states[ConditionName] = hidden
 	}
 	return states
 }
@@ -70,37 +84,61 @@ func (t *tally) merge(other tally) {
 	t.stale += other.stale
 }
 
-// tallyRow adds the states of a row's latest values to the columns of its group.
-func (q *Query) tallyRow(s Source, into *group) {
-	f, values := q.Freshness(), latestOf(s)
-	limits := f.LimitsOf(s)
+// with returns the tally of one device after a further value of that device. The device counts once.
+func (t tally) with(other tally) tally {
+	t.merge(other)
+	if t.unfit > 0 {
+		return tally{oldest: t.oldest, unfit: 1}
+	}
+	return tally{oldest: t.oldest, stale: min(t.stale, 1)}
+}
+
+func tallyOf(state latest.State) tally {
+	one := tally{oldest: uint64(max(state.Time.UnixMilli(), 0))}
+	switch state.Quality {
+	case latest.Unfit:
+		one.unfit = 1
+	case latest.Stale:
+		one.stale = 1
+	}
+	return one
+}
+
+func (t *tally) exported() Tally {
+	state := Tally{Unfit: t.unfit, Stale: t.stale}
+	if t.oldest != 0 {
+		state.Time = latest.FormatTime(time.UnixMilli(int64(t.oldest)).UTC())
+	}
+	return state
+}
+
+// tallyRow adds the states of a row's latest values to the columns of its group. undecided is the row's tally
+// for the condition.
+func (q *Query) tallyRow(d *doubter, undecided tally, into *group) {
+	membership := undecided
+	if key := d.stateOf(q.GroupBy); key.Quality != "" && d.freshness.Conditions {
+		membership = membership.with(tallyOf(key))
+	}
+
 	for i := range q.Items {
-		names, _ := q.Items[i].LatestNames()
-		if len(names) == 0 {
-			continue
-		}
-		state, _ := values.State(names, limits, f.Now)
-		one := tally{oldest: uint64(max(state.Time.UnixMilli(), 0))}
-		switch state.Quality {
-		case latest.Unfit:
-			one.unfit = 1
-		case latest.Stale:
-			one.stale = 1
+		one := tallyOf(d.stateOf(q.Items[i].Path))
+		if q.Items[i].Aggregate != NoAggregate {
+			one = one.with(membership)
 		}
 		into.columns[i].tally.merge(one)
 	}
 }
 
-func (q *Query) presentOfGroup(g *group) map[string]any {
+// presentOfGroup returns the states of a group's columns. leftOut has the devices that might belong to the group.
+func (q *Query) presentOfGroup(g *group, leftOut tally) map[string]any {
 	states := map[string]any{}
 	for i := range g.columns {
 		t := g.columns[i].tally
-		state := Tally{Unfit: t.unfit, Stale: t.stale}
-		if t.oldest != 0 {
-			state.Time = latest.FormatTime(time.UnixMilli(int64(t.oldest)).UTC())
+		if q.Items[i].Aggregate != NoAggregate {
+			t.merge(leftOut)
 		}
 		if t != (tally{}) {
-			states[q.Items[i].Name] = state
+			states[q.Items[i].Name] = t.exported()
 		}
 	}
 	return states

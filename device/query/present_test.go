@@ -22,7 +22,7 @@ func TestRowsAndGroupsSayWhichValuesAreUnfitOrStale(t *testing.T) {
 		rows = append(rows, row)
 	}
 	exempt, _ := ParseCondition("deviceId = 'exempt'")
-	f := Freshness{time.UnixMilli(10_000), []TypeLimits{{exempt, nil}, {&Query{}, latest.Limits{"t": 5 * time.Second}}}}
+	f := Freshness{Now: time.UnixMilli(10_000), Types: []TypeLimits{{exempt, nil}, {&Query{}, latest.Limits{"t": 5 * time.Second}}}}
 	for text, want := range map[string][]string{
 		"SELECT latest.T AS v FROM devices": {
 			`{"v":1,"$present":{"v":{"time":"09","staleAfter":5}}}`,

@@ -37,7 +37,7 @@ func open(p *hub.Parts) (*hub.Hooks, error) {
 	}
 	shared := p.Actors.SharedSettings()
 	o := dashboardapi.Options{
-		Catalog: catalog.New(shared, p.Clock.Now), Results: cache, Sources: panels.Sources{Past: p.Past, Fleet: p.Actors, Groups: p.Groups, MemoBytes: memory / 4},
+		Catalog: catalog.New(shared, p.Clock.Now), Results: cache, Sources: panels.Sources{Past: p.Past, Fleet: p.Actors, Groups: p.Groups, Freshness: p.Actors.Registry.Freshness, MemoBytes: memory / 4},
 		Hub: p.Config.Hub, Now: p.Clock.Now, Pools: p.Pools, Tiles: dashboardapi.Tiles{URL: p.Config.Map.Tiles, Attribution: p.Config.Map.Attribution},
 		AlarmTopic: func() string { name, _ := shared.AlarmTopic(); return name },
 		Edition:    func(ctx context.Context) string { return historyEdition(ctx, shared) },

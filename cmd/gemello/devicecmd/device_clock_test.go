@@ -49,6 +49,8 @@ func TestAWrongClockAndAFailedSensorAreShown(t *testing.T) {
 	send("typed", `{"heat":"ERR"}`)
 	await(`heat +\S+ +UNFIT for \d+[sm]; the last good value is 5`, "device", "show", "typed")
 	await(`^\{"HEAT":5.0\}\nwarning: the latest values in 1 row are unfit or stale`, "query", warmth)
+	await(`^warning: the condition reads unfit or stale values of 1 device, so`, "query", "SELECT * FROM devices WHERE latest.heat > 10")
+	await(`^\{"n":0\}\nwarning: the condition reads`, "query", "SELECT COUNT() AS n FROM devices WHERE latest.heat > 10")
 	await(`"HEAT":5.0,"\$present":.*"state":"unfit"`, "query", "--present", warmth)
 	await(`^deviceId\ntyped\n`, "sql", "SELECT deviceId FROM twins WHERE unfit.heat IS NOT NULL")
 	for text, warns := range map[string]bool{

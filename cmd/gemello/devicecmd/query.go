@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/api/conditions"
 	"github.com/gemello/gemello/cmd/gemello/cli"
@@ -65,11 +66,20 @@ func NewQueryCmd(a *cli.App) *cobra.Command {
 var doubted = regexp.MustCompile(`"state":"|"(unfit|stale)":\d`)
 
 // printQuery prints the rows of a query. If they are printed without the state of their latest values, it
-// warns about those that are unfit or stale.
+// warns about those that are unfit or stale. It always warns if such values leave the condition undecided, because
+// no row shows a device that the condition has left out.
 func printQuery(ctx context.Context, f *cli.AdminFlags, c *cli.AdminClient, text string, page int, present bool) error {
+	var undecided query.Tally
+	answered := func(h http.Header) error {
+		if text := h.Get(api.HeaderUndecided); text != "" {
+			return json.Unmarshal([]byte(text), &undecided)
+		}
+		return nil
+	}
+
 	doubtful := 0
 	err := f.PrintRows(func(visit func(json.RawMessage) error) error {
-		return runQuery(ctx, c, text, page, http.Header{}, nil, func(row json.RawMessage) error {
+		return runQuery(ctx, c, text, page, http.Header{}, answered, func(row json.RawMessage) error {
 			if present {
 				return visit(row)
 			}
@@ -80,7 +90,11 @@ func printQuery(ctx context.Context, f *cli.AdminFlags, c *cli.AdminClient, text
 			return visit(values)
 		})
 	})
-	if doubtful > 0 {
+
+	if undecided.IsDoubtful() {
+		devices := plural.Count(int64(undecided.Unfit+undecided.Stale), "device")
+		fmt.Fprintf(f.App.Stderr, "warning: the condition reads unfit or stale values of %s, so the result may be wrong; to see them, select those values without the condition, and add --present\n", devices)
+	} else if doubtful > 0 {
 		fmt.Fprintf(f.App.Stderr, "warning: the latest values in %s are unfit or stale; to see which values and their age, add --present\n", plural.Count(doubtful, "row"))
 	}
 	return err

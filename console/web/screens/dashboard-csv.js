@@ -62,8 +62,8 @@ function seriesTable(result) {
 function statesTable(result, axis) {
   const table = {
     head: ['name', 'state', zoned('from'), zoned('to'), 'seconds'],
-    rows: (result.series ?? []).flatMap(({ name, values }) =>
-      stretches(result, values, axis).map(({ state, from, to }) => [
+    rows: (result.series ?? []).flatMap(({ name, values, unknown }) =>
+      stretches(result, values, axis, unknown).map(({ state, from, to }) => [
         name,
         state === null ? null : stateWord(result.states?.[state]),
         timeCell(from),

@@ -17,7 +17,7 @@ import { singleValue } from './dashboard-single.js';
 import { isOverTime, levelOf, numberFormat, withUnit } from './dashboard-values.js';
 import { chartNumber } from './devices-fields.js';
 import { MOST_LINES } from './result-choice.js';
-import { doubtOf, presentIn, presentValue } from './shared-present.js';
+import { doubtOf, presentIn, presentOfResult, presentValue } from './shared-present.js';
 import { barList, labelOf } from './sql-bars.js';
 import { TIME, cell } from './sql-columns.js';
 
@@ -48,6 +48,10 @@ function comparedRemark(panel, result, column) {
   return [change && h('b', {}, `${change} `), `${comparedName(panel)}: ${text}`];
 }
 
+/** Returns the state of the latest values behind a cell. @param {Panel} panel @param {Result} result @param {unknown} row @param {string} column */
+const presentOf = (panel, result, row, column) =>
+  panel.sql ? presentOfResult(result.warnings) : presentIn(row, column);
+
 /** @type {Body} */
 function number(stored, result) {
   const { columns = [], rows = [] } = result;
@@ -61,7 +65,7 @@ function number(stored, result) {
   if (cell(rows[0], column) === null && (remark || '$missing' in rows[0]))
     return singleValue(panel, '–');
 
-  const [value, present] = [cell(rows[0], column), presentIn(rows[0], column)];
+  const [value, present] = [cell(rows[0], column), presentOf(panel, result, rows[0], column)];
   if (value === null)
     return doubtOf(present) ? singleValue(panel, '–', present) : nothing(panel, result);
   if (panel.kind === 'gauge' && !isNaN(chartNumber(value)))
@@ -105,7 +109,7 @@ function bars(panel, result, axis, page) {
 
       const { earlier, change, lacks } = comparedCell(result, n, name);
       const remark = lacksMeter(row) && value !== null ? 'incomplete' : change;
-      const present = presentIn(row, name);
+      const present = presentOf(panel, result, row, name);
       const bar = { label: names.join(' · '), value, colour, present, remark };
       if (!result.compared) return bar;
 
@@ -286,6 +290,8 @@ const DOUBT_HEADINGS = {
   outdatedRows: 'Outdated',
   incompleteRows: 'Incomplete',
   restoredRows: 'In doubt',
+  unfitValues: 'Unfit values',
+  staleValues: 'Stale values',
 };
 
 /** @param {Result['warnings']} warnings */

@@ -24,7 +24,10 @@ export function stateTimeline(panel, result, axis) {
   const word = (/** @type {number | null} */ state) =>
     state === null ? 'Unknown' : stateWord(states[state]);
   const percent = (/** @type {number} */ length) => `${(100 * length) / (axis.to - axis.from)}%`;
-  const strips = series.map(({ name, values }) => ({ name, all: stretches(result, values, axis) }));
+  const strips = series.map(({ name, values, unknown }) => ({
+    name,
+    all: stretches(result, values, axis, unknown),
+  }));
 
   /** @param {import('./dashboard-stretches.js').Stretch} stretch */
   const tell = ({ state, from, to }) =>

@@ -22,22 +22,30 @@ export const stateWord = (state) =>
 
 /**
  * Divides the axis into stretches. A state lasts until the next reading. It is unknown before the
- * first reading, in the future, and after the end of a result that was cut off.
+ * first reading, while the reading is stale, in the future, and after the end of a result that was
+ * cut off.
  * @param {Result} result
  * @param {(number | null)[]} values
  * @param {import('./dashboard-series.js').Span} axis
+ * @param {{ from: number, to?: number }[]} [unknown] when the readings were stale or unfit
  */
-export function stretches(result, values, axis) {
+export function stretches(result, values, axis, unknown = []) {
   const starts = windowStarts(result);
   const clamp = (/** @type {number} */ t) => Math.min(Math.max(t, axis.from), axis.to);
   // The console's clock can be a few seconds behind that of the node.
   const end = clamp((result.endsEarly && result.times?.at(-1)) || now() + 5000);
   /** @type {Stretch[]} */
   const all = [{ state: null, from: axis.from, to: end }];
-  for (const [i, state] of values.entries()) {
+
+  // Each unknown span ends with a reading, so only its start is a change.
+  const changes = [
+    ...values.flatMap((state, i) => (state === null ? [] : { state, at: starts[i] })),
+    ...unknown.map(({ from }) => ({ state: null, at: from })),
+  ].sort((a, b) => a.at - b.at);
+  for (const { state, at } of changes) {
     const last = all[all.length - 1];
-    if (state === null || state === last.state) continue;
-    last.to = Math.min(clamp(starts[i]), end);
+    if (state === last.state) continue;
+    last.to = Math.min(clamp(at), end);
     all.push({ state, from: last.to, to: end });
   }
   if (end < axis.to) all.push({ state: null, from: end, to: axis.to });

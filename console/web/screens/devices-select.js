@@ -39,6 +39,7 @@ export function selection(query, signal, redraw, wrong) {
     const width = (/** @type {any} */ row) => Object.keys(Object(row)).length;
     const names = new Set([...found.values()].slice(0, 1000).sort((a, b) => width(b) - width(a)).flatMap((row) => Object.keys({ ...row, ...row?.$present })).slice(0, 50_000));
     names.delete('$present');
+    names.delete('$where');
     if (names.size !== columns.length) {
       columns = [...names].slice(0, 50);
       table.columns(columns.map((title) => ({ title: title === 'deviceId' ? 'Device' : title, width: 'minmax(88px, 1fr)' })));

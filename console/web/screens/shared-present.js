@@ -40,7 +40,21 @@ export function worstOf(fields) {
 export function presentIn(row, column) {
   const found = read(row, ['$present', column]);
   // The column `latest` has a state for each field.
-  return found?.time === null || typeof found?.time === 'string' ? found : worstOf(found);
+  const own = found?.time === null || typeof found?.time === 'string' ? found : worstOf(found);
+
+  // If the condition has selected the row by a stale value, the whole row is in doubt.
+  return doubtOf(own) ? own : (worstOf(read(row, ['$present', '$where'])) ?? own);
+}
+
+/**
+ * Returns the state of all values in a result of SQL, whose rows have no states of their own.
+ * @param {{ code: string }[] | undefined} warnings
+ * @returns {Present | undefined}
+ */
+export function presentOfResult(warnings) {
+  const has = (/** @type {string} */ code) => warnings?.some((w) => w.code === code);
+  if (has('unfitValues')) return { state: 'unfit' };
+  return has('staleValues') ? { state: 'stale' } : undefined;
 }
 
 /** Returns the time that has passed, such as “3 min 20 s”. @param {string | null | undefined} time */
@@ -60,7 +74,8 @@ export function doubtText(field) {
 export function doubtDetail(field) {
   const { time, unfitSince, staleAfter = 0, unfit = 0, stale = 0 } = field;
   if (unfit || stale)
-    return `This number includes ${count(unfit)} unfit and ${count(stale)} stale values.`;
+    return `This number depends on ${count(unfit)} unfit and ${count(stale)} stale values.`;
+  if (time === undefined) return `This number depends on ${doubtOf(field)} values.`;
   const cause =
     doubtOf(field) === 'unfit'
       ? `The readings since ${when(unfitSince)} did not fit the field’s type.`
@@ -78,7 +93,7 @@ export function presentValue(value, field) {
   return h(
     'span',
     { class: field.state === 'unfit' ? 'doubt unfit' : 'doubt', title: doubtDetail(field) },
-    h('span', {}, isNaN(ms(field.time)) ? '–' : value),
+    h('span', {}, field.state && field.time === null ? '–' : value),
     ' ',
     h('small', {}, doubtText(field)),
   );

@@ -43,6 +43,8 @@ type Sources struct {
 	Past   pastsql.Service
 	Fleet  Fleet
 	Groups group.Finder
+	// Freshness returns when the fields of the types turn stale. If it is nil, no field does.
+	Freshness func() query.Freshness
 	// MemoBytes limits the partial results that one job keeps for its next run.
 	MemoBytes int
 }
@@ -261,6 +263,7 @@ func (j *Job) runDevices(ctx context.Context) (results.Outcome, error) {
 		if err != nil {
 			return results.Outcome{}, err
 		}
+		present.addPage(&page)
 		for _, row := range page.Rows {
 			if row, err = view.Row(q, row); err == nil {
 				present.add(row)

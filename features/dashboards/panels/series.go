@@ -54,6 +54,7 @@ type series struct {
 	// In a timeline of states, the values are the places in states of the texts in stateColumn.
 	stateColumn string
 	states      []string
+	strips      strips
 
 	moreRows, moreLines, morePoints, moreStates, repeated bool
 	scanner                                               rows.Scanner
@@ -131,6 +132,9 @@ func (c *series) add(encoded []byte) error {
 		if value, ok := c.valueOf(&m.Value); ok {
 			c.addPoint(lineKey{row.label, clip(string(m.Name))}, point{row.time, value})
 		}
+	}
+	if c.stateColumn != "" {
+		c.noteStrip(row.label, row.device)
 	}
 	return err
 }
@@ -225,9 +229,10 @@ func (c *series) tidy(points []point) []point {
 }
 
 type encodedLine struct {
-	Name     string     `json:"name"`
-	Values   []*float64 `json:"values"`
-	Compared []*float64 `json:"compared,omitempty"`
+	Name     string        `json:"name"`
+	Values   []*float64    `json:"values"`
+	Compared []*float64    `json:"compared,omitempty"`
+	Unknown  []unknownSpan `json:"unknown,omitempty"`
 }
 
 func (c *series) noted() *notes { return &c.notes }
@@ -298,7 +303,7 @@ func (c *series) linesAt(times []int64) []encodedLine {
 	severalColumns := slices.ContainsFunc(keys, func(k lineKey) bool { return k.column != keys[0].column })
 	lines := make([]encodedLine, len(keys))
 	for i, key := range keys {
-		lines[i] = encodedLine{Name: cmp.Or(key.label, key.column), Values: valuesAt(times, c.lines[key])}
+		lines[i] = encodedLine{Name: cmp.Or(key.label, key.column), Values: valuesAt(times, c.lines[key]), Unknown: c.strips[key.label].unknown}
 		if severalColumns && key.label != "" {
 			lines[i].Name += nameSeparator + key.column
 		}

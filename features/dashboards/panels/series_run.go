@@ -75,6 +75,9 @@ func (s seriesRun) run(ctx context.Context, r pastsql.Range) (*series, error) {
 	}
 	c.notes.take(stats)
 	if s.ofStates {
+		if err := s.findUnknown(ctx, c, r); err != nil {
+			return nil, err
+		}
 		c.beginWith(s.state.earlier)
 	}
 	c.finish(stats.Truncated)

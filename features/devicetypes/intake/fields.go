@@ -30,7 +30,7 @@ func (in *Intake) Fields() (all []registry.TypeField) {
 // Freshness implements [registry.Judge].
 func (in *Intake) Freshness() query.Freshness {
 	_, stamp := in.o.Now() // values have the log's time
-	return query.Freshness{Now: stamp, Types: in.o.Types().Limits}
+	return query.Freshness{Now: stamp, Types: in.o.Types().Limits, Conditions: true}
 }
 
 // Upgraded implements [registry.Judge].
