@@ -81,8 +81,9 @@ func ownerOf(hub *resourceapi.List) string {
 
 func externalOf(g resource.Graph) []string {
 	ids := map[string]bool{}
+	index := g.Index()
 	for ref := range g {
-		for _, read := range g.Missing(ref) {
+		for _, read := range index.Missing(ref) {
 			ids[externalID(read)] = true
 		}
 	}

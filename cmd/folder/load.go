@@ -43,6 +43,7 @@ type Folder struct {
 	Errors   []error
 	Warnings []string
 
+	byRef    map[resource.Ref]*Item
 	values   map[string]string      // of the variables, by name
 	used     map[string]bool        // the files that were read
 	skipped  []string               // files that may have been meant as resources
@@ -50,15 +51,17 @@ type Folder struct {
 }
 
 var (
-	// Editors and merge tools leave such files behind.
-	backupPattern = regexp.MustCompile(`(?i)^[.#~]|~$|\.(bak|orig|rej|old|save|swp|tmp)$|(?-i:_(BASE|LOCAL|REMOTE|BACKUP)_\d+\.)|^(node_modules|__MACOSX)$`)
-	yamlPattern   = regexp.MustCompile(`(?i)\.ya?ml$`)
-	casePattern   = regexp.MustCompile(`(?i)(^|\.)case\.ya?ml$|^testConfig\.json$`)
+	// Editors leave such files behind. No result of [resource.FileName] with .yaml looks like them.
+	backupPattern = regexp.MustCompile(`(?i)^[.#~]|~$|\.(bak|orig|rej|old|save|swp|tmp)$|^(node_modules|__MACOSX)$`)
+	// A merge tool leaves such files behind, but a resource can have such a name too.
+	mergePattern = regexp.MustCompile(`_(BASE|LOCAL|REMOTE|BACKUP)_\d+(\.\w+)$`)
+	yamlPattern  = regexp.MustCompile(`(?i)\.ya?ml$`)
+	casePattern  = regexp.MustCompile(`(?i)(^|\.)case\.ya?ml$|^testConfig\.json$`)
 )
 
 // Load reads and compiles all files of a folder.
 func Load(o Options) *Folder {
-	f := &Folder{Options: o, values: map[string]string{}, used: map[string]bool{}, unloaded: map[resource.Kind]bool{}}
+	f := &Folder{Options: o, byRef: map[resource.Ref]*Item{}, values: map[string]string{}, used: map[string]bool{}, unloaded: map[resource.Kind]bool{}}
 	f.fail(f.loadManifest())
 	for _, name := range f.walk(".") {
 		if !f.used[name] {
@@ -84,6 +87,8 @@ func (f *Folder) walk(dir string) (others []string) {
 		case ignored || d.IsDir():
 		case casePattern.MatchString(d.Name()):
 			f.Cases = append(f.Cases, name)
+		case kind != nil && yamlPattern.MatchString(name) && f.isLeftOfMerge(name):
+			f.Warnings = append(f.Warnings, f.shown(name)+" is ignored, because it seems to be left over from a merge; delete the file, or give its resource the file's name")
 		case kind != nil && yamlPattern.MatchString(name):
 			f.loadItem(kind, name)
 		case d.Type() == fs.ModeSymlink && slices.ContainsFunc(f.Kinds, func(k Kind) bool { return k.Dir == name }):
@@ -96,6 +101,27 @@ func (f *Folder) walk(dir string) (others []string) {
 		return nil
 	}))
 	return others
+}
+
+// isLeftOfMerge reports whether a file such as hot_BASE_12.yaml is a merge tool's copy of another file.
+func (f *Folder) isLeftOfMerge(name string) bool {
+	if !mergePattern.MatchString(name) {
+		return false
+	}
+
+	// Each exported file has its resource's name. An enrichment calls it key.
+	var content struct{ Name, Key string }
+	if file, err := f.parse(name); err == nil {
+		_ = file.Root.Decode(&content) // a file of another form has no name
+	}
+	own := path.Base(strings.TrimSuffix(name, path.Ext(name)))
+	if resource.FileName(content.Name) == own || resource.FileName(content.Key) == own {
+		return false
+	}
+
+	original := mergePattern.ReplaceAllString(name, "$2")
+	_, err := fs.Stat(f.FS, original)
+	return err == nil || resource.FileName(content.Name)+path.Ext(name) == path.Base(original)
 }
 
 func (f *Folder) fail(err error) {
@@ -144,12 +170,7 @@ func (f *Folder) skipBackup(dir string) {
 }
 
 // Find returns the item of a resource, or nil.
-func (f *Folder) Find(ref resource.Ref) *Item {
-	if i := slices.IndexFunc(f.Items, func(item *Item) bool { return item.Ref == ref }); i >= 0 {
-		return f.Items[i]
-	}
-	return nil
-}
+func (f *Folder) Find(ref resource.Ref) *Item { return f.byRef[ref] }
 
 // parse reads a YAML file without substituting.
 func (f *Folder) parse(name string) (*File, error) {
@@ -186,6 +207,7 @@ func (f *Folder) loadItem(kind *Kind, name string) {
 		f.fail(file.Errorf("name", 0, "%s also defines the %s; rename or delete one of them", first.File.Name, item.Title()))
 	} else {
 		f.Items = append(f.Items, item)
+		f.byRef[item.Ref] = item
 	}
 }
 

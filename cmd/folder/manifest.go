@@ -92,47 +92,36 @@ func (f *Folder) Graph() resource.Graph {
 // CheckLinks adds an error for each read that neither the folder, nor its list of external names, nor one of the
 // other resources provides.
 func (f *Folder) CheckLinks(others resource.Graph) {
-	g := f.Graph()
+	own, elsewhere := f.Graph().Index(), others.Index()
+	external := map[string]bool{}
+	for _, id := range f.External {
+		external[strings.ToLower(id)] = true
+	}
+
 	for _, item := range f.Items {
 		if item.Check != nil {
 			f.fail(item.Check(f))
 		}
 		reported := map[string]bool{}
-		for _, read := range g.Missing(item.Ref) {
+		for _, read := range own.Missing(item.Ref) {
 			id, use := externalID(read), resource.Use{By: item.Ref, Link: read}.String()
-			if id == "" || f.isExternal(id) || reported[use] || f.mayProvide(g, read) || len(others.Providers(read)) > 0 {
+			if id == "" || external[strings.ToLower(id)] || reported[use] || f.mayProvide(own, read) || len(elsewhere.Providers(read)) > 0 {
 				continue
 			}
 			reported[use] = true
 			f.fail(item.File.Errorf(read.Key, read.Line, "%s, which nothing in the folder provides; correct the name, or list %s under external in %s", use, id, manifestFile))
 		}
-		for _, read := range g[item.Ref].Reads {
-			read = g.Source(read)
-			id, use := externalID(read), resource.Use{By: item.Ref, Link: read}.String()
-			if others != nil || reported[use] || f.isExternal(id) { // with a hub, the plan knows which fields were renamed
-				continue
-			}
-			if instead, found := g.Renamed(item.Ref, read); found {
-				reported[use] = true
-				f.Warnings = append(f.Warnings, item.File.Errorf(read.Key, read.Line, "%s, but the %s has %s instead; if that field was not renamed, select the devices by a tag, or list %s under external in %s",
-					use, instead.By.Title(), instead.Field, id, manifestFile).Error())
-			}
-		}
 	}
 }
 
-func (f *Folder) isExternal(id string) bool {
-	return slices.ContainsFunc(f.External, func(other string) bool { return strings.EqualFold(other, id) })
-}
-
 // mayProvide reports whether a file with a mistake or an unset variable may provide what is read.
-func (f *Folder) mayProvide(g resource.Graph, read resource.Link) bool {
+func (f *Folder) mayProvide(own *resource.Index, read resource.Link) bool {
 	switch {
 	case read.Kind != resource.Topic:
 		return f.unloaded[read.Kind]
 	case read.Name == resource.Devices:
 		return f.unloaded[resource.Type]
 	}
-	unnamed := g.Providers(resource.Link{Ref: resource.Topic.Named(StandIn)})
+	unnamed := own.Providers(resource.Link{Ref: resource.Topic.Named(StandIn)})
 	return f.unloaded[resource.Topic] || f.unloaded[resource.Pipeline] || f.unloaded[resource.Route] || len(unnamed) > 0
 }

@@ -33,6 +33,7 @@ type Plan struct {
 
 	folder *Folder
 	client *client.Client
+	after  *resource.Index // of the hub once all steps are made
 }
 
 // Step is the change of one resource.
@@ -94,6 +95,7 @@ func NewPlan(ctx context.Context, c *client.Client, f *Folder, prune bool) (*Pla
 		return p, nil
 	}
 	maps.Copy(after, own)
+	p.after = after.Index()
 	for _, s := range p.Steps {
 		if err := p.try(ctx, s); err != nil {
 			return nil, err

@@ -33,7 +33,7 @@ func (p *Plan) follow(s *Step, before, after resource.Graph) {
 			p.folder.fail(fmt.Errorf("cannot prune the %s, because %s; restore its file, or change the %s", s.Title(), use, use.By.Kind.Noun()))
 		}
 	} else if s.item != nil && s.Result != resource.Unchanged {
-		for _, read := range after.Missing(s.Ref) {
+		for _, read := range p.after.Missing(s.Ref) {
 			needed := read.Kind == resource.Sink || read.Kind == resource.Webhook || s.Kind == resource.Sink // other readers can wait
 			if needed && read.Field == "" && externalID(read) != "" {
 				p.folder.fail(s.item.File.Errorf(read.Key, 0, "%s, which neither the folder nor the hub has; create it first", resource.Use{By: s.Ref, Link: read}))
@@ -54,9 +54,10 @@ func (s *Step) noteNewFields(before, after resource.Graph) {
 
 // newFields names the fields that a reader begins to read, and that a resource begins to provide.
 func newFields(reader resource.Ref, before, after resource.Graph) (names []string) {
+	index := after.Index()
 	for _, read := range after[reader].Reads {
 		wasRead := slices.ContainsFunc(before[reader].Reads, func(l resource.Link) bool { return strings.EqualFold(l.Target(), read.Target()) })
-		source := after.Source(read)
+		source := index.Source(read)
 		earlier := before.Providers(source)
 		isNew := slices.ContainsFunc(after.Providers(source), func(ref resource.Ref) bool { return !slices.Contains(earlier, ref) })
 		if read.Field != "" && !wasRead && isNew {

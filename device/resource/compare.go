@@ -22,9 +22,10 @@ const Hidden = "(hidden)"
 // Compare returns the settings in which two versions differ. It compares a file by its content, and the
 // values of secrets only if both versions know them.
 func Compare(old, next *Resource) []Change {
-	oldKeys, before := old.settings()
-	keys, after := next.settings()
-	changes := []Change{}
+	oldRoot, root := old.parse(), next.parse()
+	changes := append([]Change{}, align("", oldRoot, root)...)
+	oldKeys, before := old.settings(oldRoot)
+	keys, after := next.settings(root)
 	for _, key := range keys {
 		secretDiffers := old.Secrets != nil && next.Secrets != nil && old.Secrets[key] != next.Secrets[key]
 		if before[key] != after[key] || secretDiffers {
@@ -42,19 +43,26 @@ func Compare(old, next *Resource) []Change {
 	return changes
 }
 
-// settings returns the keys of a resource in their order, and their values, of which none is empty.
-func (r *Resource) settings() (keys []string, values map[string]string) {
-	values = map[string]string{}
+// parse returns the root of the resource's YAML, or nil.
+func (r *Resource) parse() *yaml.Node {
 	var document yaml.Node
 	if yaml.Unmarshal([]byte(r.YAML), &document) != nil || document.IsZero() {
+		return nil
+	}
+	return document.Content[0]
+}
+
+// settings returns the keys below a root in their order, and their values, of which none is empty.
+func (r *Resource) settings(root *yaml.Node) (keys []string, values map[string]string) {
+	values = map[string]string{}
+	if root == nil {
 		return nil, values
 	}
-	Walk("", &document, func(key string, n *yaml.Node) bool {
+	Walk("", root, func(key string, n *yaml.Node) bool {
 		switch {
 		case key == "" || (n.Kind == yaml.MappingNode && len(n.Content) > 0):
 			return true
 		case slices.ContainsFunc(n.Content, func(item *yaml.Node) bool { return item.Kind == yaml.MappingNode }):
-			keyByTitles(n)
 			return true
 		}
 		keys = append(keys, key)
@@ -62,22 +70,6 @@ func (r *Resource) settings() (keys []string, values map[string]string) {
 		return false
 	})
 	return keys, values
-}
-
-// keyByTitles turns a list into a map if its items have distinct titles. Otherwise an inserted panel would
-// look like a change of all later panels.
-func keyByTitles(list *yaml.Node) {
-	var pairs []*yaml.Node
-	seen := map[string]bool{}
-	for _, item := range list.Content {
-		var named struct{ Title string }
-		if item.Decode(&named) != nil || named.Title == "" || seen[named.Title] {
-			return
-		}
-		seen[named.Title] = true
-		pairs = append(pairs, &yaml.Node{Value: `"` + named.Title + `"`}, item)
-	}
-	list.Kind, list.Content = yaml.MappingNode, pairs
 }
 
 func (r *Resource) value(key string, n *yaml.Node) string {

@@ -132,74 +132,9 @@ func (g Graph) loses(provider Ref, read Link, after Graph) bool {
 	return !slices.ContainsFunc(after.Providers(read), func(other Ref) bool { return other != read.Ref && !g.provides(other, read) })
 }
 
-// Missing returns the [Graph.Source] of each read of a resource that nothing provides.
-func (g Graph) Missing(reader Ref) (missing []Link) {
-	for _, read := range g[reader].Reads {
-		read = g.Source(read)
-		if offered, known := g.offers(read); known && len(offered) == 0 {
-			missing = append(missing, read)
-		}
-	}
-	return missing
-}
-
-// Renamed looks for a type that seems to have renamed a field which a reader still gets from another type. Such a
-// type has a field of the same data type and unit instead, which the reader does not read. Renamed returns that field.
-func (g Graph) Renamed(reader Ref, read Link) (_ Use, found bool) {
-	offered, _ := g.offers(read)
-	for _, ref := range g.Refs() {
-		for _, l := range g[ref].Provides {
-			resembles := func(old Link) bool {
-				return old.DataType == l.DataType && old.Unit == l.Unit && old.Devices != read.Devices
-			}
-			if ref.Kind != Type || !slices.ContainsFunc(offered, resembles) || g.provides(ref, read) || !MayOverlap(l.Devices, read.Devices) {
-				continue
-			}
-			besideOld := slices.ContainsFunc(g.Providers(read), func(other Ref) bool { return g.provides(other, Link{Ref: l.Ref, Field: l.Field}) })
-			// Without a unit the resemblance is weak, so any reader of the field dispels the doubt.
-			isRead := slices.ContainsFunc(g.UsedBy(ref), func(u Use) bool { return strings.EqualFold(u.Field, l.Field) && (u.By == reader || l.Unit == "") })
-			if !besideOld && !isRead {
-				return Use{By: ref, Link: l}, true
-			}
-		}
-	}
-	return Use{}, false
-}
-
-// Source follows a read through the topics that only copy its field.
-func (g Graph) Source(read Link) Link {
-	for range g { // pipelines may form a circle
-		offered, _ := g.offers(read)
-		if len(offered) != 1 || offered[0].Copies == "" {
-			break
-		}
-		read.Name = offered[0].Copies
-	}
-	return read
-}
-
-// offers returns the provided links that serve a read. known is false for a field if the graph has no fields of
-// the same devices or topic. A reader that has the very condition of a type gets nothing from other types.
-func (g Graph) offers(read Link) (offered []Link, known bool) {
-	if _, exists := g[read.Ref]; exists && read.Field == "" {
-		return []Link{{Ref: read.Ref}}, true
-	}
-	anyField, exact := Link{Ref: read.Ref, Field: AnyField, Devices: read.Devices}, false
-	for _, uses := range g {
-		for _, l := range uses.Provides {
-			known = known || l.serves(anyField)
-			exact = exact || (l.Ref == read.Ref && l.Devices != "" && l.Devices == read.Devices)
-			if l.serves(read) {
-				offered = append(offered, l)
-			}
-		}
-	}
-	return slices.DeleteFunc(offered, func(l Link) bool { return exact && l.Devices != read.Devices }), known || read.Field == ""
-}
-
 // Order returns all resources, each after those that it reads. A cycle is cut where it is first met.
 func (g Graph) Order() (order []Ref) {
-	seen := map[Ref]bool{}
+	seen, index := map[Ref]bool{}, g.Index()
 	var visit func(Ref)
 	visit = func(ref Ref) {
 		if seen[ref] {
@@ -207,7 +142,7 @@ func (g Graph) Order() (order []Ref) {
 		}
 		seen[ref] = true
 		for _, read := range g[ref].Reads {
-			for _, provider := range slices.SortedFunc(slices.Values(g.Providers(read)), Ref.Compare) {
+			for _, provider := range index.Providers(read) {
 				visit(provider)
 			}
 		}

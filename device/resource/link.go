@@ -30,8 +30,6 @@ type Link struct {
 	Devices string `json:"devices,omitempty"`
 	// Copies is the topic whose fields a provided [AnyField] stands for, as after SELECT *.
 	Copies string `json:"copies,omitempty"`
-	// DataType and Unit describe a field that a type provides.
-	DataType, Unit string `json:"-"`
 	// Part names the part of the resource that has the link, such as `panel "Power"`.
 	Part string `json:"part,omitempty"`
 	// Key is the setting that has the link, as [Walk] names it. Line counts from 1 in the setting's text, or is 0.

@@ -68,12 +68,12 @@ func TestCompare(t *testing.T) {
 }
 
 func FuzzFileName(f *testing.F) {
-	for _, name := range []string{"..", "../x", `a\b`, ".git", "c:x", "a.case", "a~", strings.Repeat("/", 300)} {
+	for _, name := range []string{"..", "../x", `a\b`, ".git", "c:x", "a.case", "a.CASE", "a~", strings.Repeat("/", 300)} {
 		f.Add(name)
 	}
 	f.Fuzz(func(t *testing.T, name string) {
 		got := FileName(name)
-		if name != "" && (!fs.ValidPath(got) || strings.ContainsAny(got, `/\:~`) || got[0] == '.' || strings.HasSuffix(got, ".case") || len(got) > 200) {
+		if name != "" && (!fs.ValidPath(got) || strings.ContainsAny(got, `/\:~`) || got[0] == '.' || strings.HasSuffix(strings.ToLower(got), ".case") || len(got) > 200) {
 			t.Errorf("%q gives %q", name, got)
 		}
 	})

@@ -30,14 +30,18 @@ func Walk(key string, n *yaml.Node, visit func(key string, n *yaml.Node) bool) {
 		Walk(key, n.Content[0], visit)
 	case yaml.MappingNode:
 		for pair := range slices.Chunk(n.Content, 2) {
-			Walk(strings.TrimPrefix(key+"."+pair[0].Value, "."), pair[1], visit)
+			Walk(memberKey(key, pair[0].Value), pair[1], visit)
 		}
 	case yaml.SequenceNode:
 		for i, item := range n.Content {
-			Walk(fmt.Sprintf("%s[%d]", key, i), item, visit)
+			Walk(itemKey(key, i), item, visit)
 		}
 	}
 }
+
+func memberKey(key, name string) string { return strings.TrimPrefix(key+"."+name, ".") }
+
+func itemKey(key string, i int) string { return fmt.Sprintf("%s[%d]", key, i) }
 
 // Variable returns what a resource's YAML has in place of a secret, such as ${SINK_BILLS_POSTGRES}.
 func Variable(r Ref, key string) string {
@@ -54,7 +58,7 @@ func Variable(r Ref, key string) string {
 // leaves its directory, is hidden, or looks like a test case.
 func FileName(name string) string {
 	var b strings.Builder
-	isCase := name == "case" || strings.HasSuffix(name, ".case")
+	isCase := strings.HasSuffix("."+strings.ToLower(name), ".case")
 	for i, c := range []byte(name) {
 		last := i == len(name)-1
 		plain := isAlphanumeric(rune(c)) || c == '-' || c == '_' || (c == '.' && i > 0 && !last)

@@ -5,19 +5,18 @@ import (
 	"testing"
 )
 
-func TestCheckFindsARenamedFieldThatAnotherTypeStillHas(t *testing.T) {
+func TestCheckFindsARenamedFieldOnlyIfTheReaderSelectsItsType(t *testing.T) {
 	const (
 		renamed = "charge: {type: number, unit: V}"
 		all     = "SELECT battery FROM devices"
 		none    = "<nil> []"
 		missing = "reads the field battery of devices, which nothing in the folder provides"
-		doubt   = "reads the field battery of devices, but the type probe has charge instead"
 	)
 	for _, c := range []struct{ probe, query, external, want string }{
 		{renamed, all + " WHERE $twin.tags.kind = 'probe'", "", missing},
 		{renamed, all + " d WHERE battery < 3 AND d.$twin.tags.kind = 'probe' AND $twin.tags.site = 'a'", "", missing},
-		{renamed, all, "", doubt},
-		{renamed, all + " WHERE $twin.tags.kind = 'probe' OR battery < 3", "", doubt},
+		{renamed, all, "", none},
+		{renamed, all + " WHERE $twin.tags.kind = 'probe' OR battery < 3", "", none},
 		{renamed, all + " WHERE $twin.tags.kind = 'door'", "", none},
 		{renamed, all, "field/battery", none},
 		{renamed, "SELECT COALESCE(battery, charge) AS volts FROM devices", "", none},

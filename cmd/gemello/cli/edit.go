@@ -128,10 +128,15 @@ func changeLines(c resource.Change) []string {
 	}
 	lines := []string{c.Key + ":"}
 	before, after := slices.Collect(strings.Lines(c.From)), slices.Collect(strings.Lines(c.To))
-	for _, op := range difflib.NewMatcher(before, after).GetOpCodes() {
-		if op.Tag == 'e' { // equal
-			continue
+	ops := slices.DeleteFunc(difflib.NewMatcher(before, after).GetOpCodes(), func(op difflib.OpCode) bool { return op.Tag == 'e' }) // equal
+	if len(ops) == 1 && ops[0].I2-ops[0].I1 == 1 && ops[0].J2-ops[0].J1 == 1 {
+		from, to := strings.TrimSpace(before[ops[0].I1]), strings.TrimSpace(after[ops[0].J1])
+		if from != to && from != "" && to != "" { // or else the line would not show the change
+			return []string{fmt.Sprintf("%s, line %d: %s -> %s", c.Key, ops[0].J1+1, from, to)}
 		}
+	}
+
+	for _, op := range ops {
 		for _, line := range before[op.I1:op.I2] {
 			lines = append(lines, "  - "+strings.TrimRight(line, "\r\n"))
 		}

@@ -29,6 +29,10 @@ func runCases(ctx context.Context, f *folder.Folder, w io.Writer) (passed int) {
 		f.Errors = fixed.Errors
 		return 0
 	}
+	if len(f.Cases) == 0 {
+		return 0
+	}
+
 	tested := testedParts(fixed)
 	for _, name := range f.Cases {
 		list, err := tested.Load(filepath.Join(f.Dir, name))

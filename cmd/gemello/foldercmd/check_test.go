@@ -20,7 +20,7 @@ func checkFolder(t *testing.T, code int, dir string) string {
 
 func TestCheckTakesFilesAsEditorsSaveThem(t *testing.T) {
 	t.Parallel()
-	files := map[string]string{"alarms/hot_BASE_12.yaml": "{", "alarms/.#hot.yaml": "{", "alarms/._hot.yaml": "\x00", "alarms/README.md": "Rules", ".github/ci.yml": "on: push"}
+	files := map[string]string{"alarms/.#hot.yaml": "{", "alarms/._hot.yaml": "\x00", "alarms/README.md": "Rules", ".github/ci.yml": "on: push"}
 	for name, text := range everyKind() {
 		if !strings.HasSuffix(name, ".png") {
 			text = "\ufeff" + strings.ReplaceAll(text, "\n", "\r\n")
@@ -31,6 +31,19 @@ func TestCheckTakesFilesAsEditorsSaveThem(t *testing.T) {
 	if out := checkFolder(t, 0, write(t, files)); out != "15 resources checked, 0 test cases passed\n" {
 		t.Error(out)
 	}
+}
+
+func TestCheckTellsTheLeftoversOfAMergeFromResources(t *testing.T) {
+	t.Parallel()
+	out := checkFolder(t, 0, write(t, map[string]string{
+		"alarms/hot.yaml":           "when: heat > 1",
+		"alarms/hot_BASE_12.yaml":   "{",
+		"alarms/hot_LOCAL_12.yaml":  "when: heat > 2",
+		"alarms/gone_BASE_12.yaml":  "name: gone\nwhen: heat > 2",
+		"alarms/hot_REMOTE_2.yaml":  "name: hot_REMOTE_2\nwhen: heat > 3",
+		"alarms/pump_REMOTE_2.yaml": "when: heat > 4",
+	}))
+	wantParts(t, out, "3 resources checked", "hot_BASE_12.yaml is ignored", "hot_LOCAL_12.yaml is ignored", "gone_BASE_12.yaml is ignored")
 }
 
 func TestCheckNamesFileAndLine(t *testing.T) {
@@ -88,9 +101,9 @@ func TestCheckFollowsAFieldToItsType(t *testing.T) {
 		t.Fatal(err)
 	}
 	out := checkFolder(t, 1, dir)
-	wantParts(t, out, "of-a reads the field heat", "copied reads the field frost of devices", "copied reads the field heat of devices, but the type a has warmth instead")
-	if n := strings.Count(out, " reads "); n != 3 {
-		t.Errorf("%d reads are reported, want 3: %s", n, out)
+	wantParts(t, out, "of-a reads the field heat", "copied reads the field frost of devices")
+	if n := strings.Count(out, " reads "); n != 2 {
+		t.Errorf("%d reads are reported, want 2: %s", n, out)
 	}
 }
 

@@ -47,7 +47,7 @@ func Format(t *definition.Type) ([]byte, error) {
 func Describe(t definition.Type, rules windows.Rules) *resource.Resource {
 	var uses resource.Uses
 	for _, f := range t.Fields {
-		uses.Provides = append(uses.Provides, resource.Link{Ref: resource.Topic.Named(resource.Devices), Field: f.Name, DataType: string(f.Kind), Unit: f.Unit, Devices: t.Devices, Key: "fields." + f.Name})
+		uses.Provides = append(uses.Provides, resource.Link{Ref: resource.Topic.Named(resource.Devices), Field: f.Name, Devices: t.Devices, Key: "fields." + f.Name})
 	}
 	r := &resource.Resource{Ref: resource.Type.Named(t.Name), Uses: func() resource.Uses { return uses }}
 	t.Rules, t.Drivers = 0, slices.Clone(t.Drivers)
