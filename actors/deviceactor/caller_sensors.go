@@ -12,10 +12,16 @@ import (
 type Sensors interface {
 	group.Gateways
 	Sensor(ctx context.Context, ref device.Ref) (*device.Sensor, error)
+	// GatewayOf returns the device that speaks for a sensor, or "". It takes no lock.
+	GatewayOf(deviceID string) string
+	// CountByGateway returns the number of sensors of each gateway.
+	CountByGateway() map[string]int
 }
 
 type noSensors struct{}
 
+func (noSensors) GatewayOf(string) string                                    { return "" }
+func (noSensors) CountByGateway() map[string]int                             { return nil }
 func (noSensors) Shared(group.Members) []string                              { return nil }
 func (noSensors) CheckUnshared(context.Context, string, string) error        { return nil }
 func (noSensors) Sensor(context.Context, device.Ref) (*device.Sensor, error) { return nil, nil }

@@ -28,6 +28,9 @@ type Reason string
 // NoData is the reason of an alarm that Rule.NoData has raised, until the event that clears the alarm.
 const NoData Reason = "no-data"
 
+// NoDataDescription takes the place of the rule's description in the events of an alarm about missing data.
+const NoDataDescription = "This alarm is about missing data, without which the rule cannot check its condition. If no data arrives, check the device and its gateway."
+
 // The reasons for clearing an alarm.
 const (
 	DeviceDeleted  Reason = "device-deleted"
@@ -62,7 +65,9 @@ type Event struct {
 	ClearedBy string `json:"clearedBy,omitempty"`
 	Note      string `json:"note,omitempty"`
 	Reason    Reason `json:"reason,omitempty"`
-	// Notify and Description are those of the rule at the time of the change.
+	// NoData marks all events of an alarm about missing data, including the event that clears it.
+	NoData bool `json:"noData,omitempty"`
+	// Notify and Description are those of the rule at the time of the change, but see [NoDataDescription].
 	Notify      []string `json:"notify,omitempty"`
 	Description string   `json:"description,omitempty"`
 	// Reminder, from 1, and Escalated mark the repetitions of a raise that sinks get because nobody has

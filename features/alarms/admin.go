@@ -195,7 +195,7 @@ func addAdmin(p *hub.Parts, needs Needs, e *engine.Engine, registry *rules.Regis
 			WhySkipped: func(topic string) []string { return adviseOnRepairs(p, topic) },
 			Describe:   hub.Describer{Actors: p.Actors, Units: needs.Units}.Describe,
 			Groups:     p.Groups, InGroup: func(g *group.Group) alarmapi.View { return e.In(g) },
-		}), tryout.Routes(tryout.Options{Past: p.Past, Devices: p.Actors.Registry, Latest: latestOf(p), Endless: a.Endless})...)
+		}), tryout.Routes(tryout.Options{Past: p.Past, Devices: p.Actors.Registry, Latest: latestOf(p), GatewayOf: gatewayOf(p), Endless: a.Endless})...)
 	}
 	hooks.TopicReaders = func(_ context.Context, topic string) (readers []topicapi.Reader) {
 		for _, r := range registry.List() {

@@ -96,7 +96,7 @@ func engineOptions(p *hub.Parts, registry *rules.Registry, leads func() bool) en
 		Disabled: func(ctx context.Context, ids []string) (map[string]tracker.Enablement, error) {
 			return findDisabled(ctx, p, ids)
 		},
-		Latest: latestOf(p), Logger: p.Logger, Registerer: p.Registerer,
+		GatewayOf: gatewayOf(p), Latest: latestOf(p), Logger: p.Logger, Registerer: p.Registerer,
 	}
 	if p.OtherNodes != nil || p.Log.Remote() { // another process may own the partition
 		o.Owns = leads
@@ -127,8 +127,14 @@ func findDisabled(ctx context.Context, p *hub.Parts, ids []string) (map[string]t
 		}
 	}
 	senders, err := p.Actors.Registry.Senders(ctx, refs)
+	behind := p.Actors.Sensors().CountByGateway()
 	for ref, s := range senders {
-		answers[ref.Device] = tracker.Enablement{Disabled: s.Disabled, Changed: s.StatusUpdated}
+		answer := tracker.Enablement{Disabled: s.Disabled, Changed: s.StatusUpdated, Sensors: behind[ref.Device]}
+		if s.IoTEdge && !s.Disabled {
+			children, _ := childrenOf(ctx, p, s.Scope) // an alarm without the number is better than a late alarm
+			answer.Sensors += children
+		}
+		answers[ref.Device] = answer
 	}
 	return answers, err
 }

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// maxListed is how many events a notice keeps, besides the first event of each group.
+	// maxListed is how many events of each cause a notice keeps, besides the first event of each group.
 	maxListed = 50
 	// maxGroups limits the groups of a notice. Further events count only towards the total.
 	maxGroups = 500
@@ -29,6 +29,7 @@ type kind struct {
 	rule     string
 	state    alarm.State
 	flapping bool
+	cause    cause
 }
 
 // The states that messages show for the repetitions of a raise.
@@ -52,7 +53,7 @@ func (e *Event) shownState() alarm.State {
 	return e.State
 }
 
-func kindOf(e *Event) kind { return kind{e.Rule, e.shownState(), e.Flapping} }
+func kindOf(e *Event) kind { return kind{e.Rule, e.shownState(), e.Flapping, e.cause()} }
 
 // group counts the events of one kind.
 type group struct {
@@ -75,10 +76,12 @@ type Notice struct {
 	// Details are what a sink has looked up for the texts. They may be empty.
 	Details Details
 
-	groups map[kind]*group
-	bytes  int   // of the values of Events
-	next   int64 // the offset after the last event that is in the topic
-	late   int64 // how many of the events are announcements
+	groups   map[kind]*group
+	kept     [causes]int // how many of Events have each cause
+	keptLast bool        // Events ends with Last
+	bytes    int         // of the values of Events
+	next     int64       // the offset after the last event that is in the topic
+	late     int64       // how many of the events are announcements
 }
 
 // add counts an event, and keeps it if keepAll is true or the notice is going to list it.
@@ -89,7 +92,9 @@ func (n *Notice) add(e Event, keepAll bool) {
 	// A copy of the record does not keep the buffer of a whole fetch in memory.
 	r := e.Record
 	e.Record = &sinks.Record{Topic: r.Topic, Partition: r.Partition, Offset: r.Offset, Timestamp: r.Timestamp}
-	if keepAll || opensGroup || len(n.Events) < maxListed {
+	n.keptLast = keepAll || opensGroup || n.kept[k.cause] < maxListed
+	if n.keptLast {
+		n.kept[k.cause]++
 		e.Record.Key, e.Record.Value = bytes.Clone(r.Key), bytes.Clone(r.Value)
 		n.Events, n.bytes = append(n.Events, e), n.bytes+len(r.Value)
 	}
@@ -118,7 +123,7 @@ func (n *Notice) part(events []Event) *Notice {
 	return p
 }
 
-// byUrgency returns the groups whose alarms wait for a person first, by severity and then by state, so that
+// byUrgency returns the groups whose alarms wait for a person first, by severity, cause and state, so that
 // a new warning does not hide a critical reminder. Acknowledged alarms follow, and cleared alarms come last.
 func (n *Notice) byUrgency() []*group {
 	states := shownStates()
@@ -131,6 +136,7 @@ func (n *Notice) byUrgency() []*group {
 		return cmp.Or(
 			settled(a)-settled(b),
 			a.first.Severity.Rank()-b.first.Severity.Rank(),
+			cmp.Compare(a.cause, b.cause),
 			slices.Index(states, a.state)-slices.Index(states, b.state),
 			cmp.Compare(a.first.Record.Offset, b.first.Record.Offset))
 	})

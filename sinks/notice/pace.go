@@ -1,8 +1,8 @@
 package notice
 
 import (
+	"fmt"
 	"hash/fnv"
-	"io"
 	"maps"
 	"time"
 
@@ -104,14 +104,14 @@ type pacer struct {
 	Pace
 	any, anyFirst pause
 	byLane        map[lane]lanePause
-	recent        map[uint64]recentRaises // by the hash of rule and key
+	recent        map[uint64]recentRaises // by the hash of cause, rule and key
 }
 
 // gathered notes an event that was added to a gathering.
 func (p *pacer) gathered(g *gathering, e *Event, now time.Time) {
 	l := lane{kind: kindOf(e)}
 	if p.Repeat.Min > 0 && e.State == alarm.Raised && e.Reminder == 0 {
-		if first := (lane{kind{l.rule, l.state, false}, true}); p.raised(g, first, e.Key, now) {
+		if first := (lane{kind{l.rule, l.state, false, l.cause}, true}); p.raised(g, first, e.Key, now) {
 			l = first
 		}
 	}
@@ -128,7 +128,7 @@ func (p *pacer) gathered(g *gathering, e *Event, now time.Time) {
 // raised notes a raise, and reports whether it belongs to the first lane l of its rule.
 func (p *pacer) raised(g *gathering, l lane, key string, now time.Time) (first bool) {
 	hash := fnv.New64a()
-	io.WriteString(hash, l.rule+"/"+key)
+	fmt.Fprintf(hash, "%d/%s/%s", l.cause, l.rule, key) // missing data must not make the first real alarm a repeat
 	r, seen := p.recent[hash.Sum64()]
 	if !seen || now.Sub(r.last) >= alarm.FlapWindow {
 		if p.recent == nil || len(p.recent) >= maxRecent {

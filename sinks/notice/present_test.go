@@ -20,7 +20,7 @@ func TestAReminderHasTheFirstAndThePresentValues(t *testing.T) {
 		"Values at the raise (no newer ones have arrived):\n  t = -14.5\n":                              {first},
 		"Present values, from 2026-01-02 10:00:00 UTC:\n  t = 6.5\nValues at the raise:\n  t = -14.5\n": {newer},
 		"(at 2026-01-02 10:00:00 UTC: t = 6.5; at the raise: t = -14.5)":                                {first, newer},
-		"thawing raised for f1 (no data)\n":                                                             {missing},
+		"No data from f1 for the rule thawing\n":                                                        {missing},
 	} {
 		var n Notice
 		for _, e := range events {

@@ -26,53 +26,6 @@ const (
 	maxSentence = 900 // of a description or a note, which keeps a line within the limit of SMTP
 )
 
-// Subject returns one line such as "[major] too-hot raised for sensor-1".
-func (n *Notice) Subject() string {
-	e := n.MostUrgent()
-	if n.Total > 1 {
-		return n.Headline()
-	}
-	subject := fmt.Sprintf("%s %s %s for %s", n.tag(), clip(e.Rule, maxName), clip(string(e.shownState()), maxName), n.Details.nameOf(&e))
-	if e.Reason == alarm.NoData {
-		subject += " (no data)"
-	}
-	if e.Flapping {
-		subject += " (flapping)"
-	}
-	return subject
-}
-
-// Headline returns a subject with only rules and counts, such as "[major] too-hot: 3 alarms raised".
-func (n *Notice) Headline() string {
-	groups := n.byUrgency()
-	rules := clip(groups[0].rule, maxName)
-	if others := n.countRules() - 1; others > 0 {
-		rules += " and " + plural.Count(others, "other rule")
-	}
-	byState, rest := map[alarm.State]int{}, n.Total
-	for _, g := range groups {
-		byState[g.state] += g.count
-	}
-	var counts []string
-	for _, state := range shownStates() {
-		switch count := byState[state]; {
-		case count > 0 && counts == nil:
-			counts = append(counts, plural.Count(count, "alarm")+" "+string(state))
-		case count > 0:
-			counts = append(counts, fmt.Sprintf("%d %s", count, state))
-		}
-		rest -= byState[state]
-	}
-	if rest > 0 {
-		counts = append(counts, plural.Count(rest, "other change"))
-	}
-	headline := fmt.Sprintf("%s %s: %s", n.tag(), rules, strings.Join(counts, ", "))
-	if !slices.ContainsFunc(groups, func(g *group) bool { return !g.flapping }) {
-		headline += " (flapping)"
-	}
-	return headline
-}
-
 func (n *Notice) tag() string {
 	if n.Test {
 		return "[test]"
@@ -153,10 +106,11 @@ func (t *text) linef(format string, args ...any) bool {
 
 // describe adds all that is known about one event.
 func (t *text) describe(e *Event) {
-	if e.Description != "" {
-		t.linef("%s\n", clip(e.Description, min(maxSentence, t.limit/3)))
+	condition, description := t.explanation(e)
+	if description != "" {
+		t.linef("%s\n", clip(description, min(maxSentence, t.limit/3)))
 	}
-	width, condition, device := len("Severity:"), t.Conditions[e.Rule], t.deviceOf(e)
+	width, device := len("Severity:"), t.deviceOf(e)
 	if condition != "" {
 		width = len("Condition:")
 	}
@@ -216,35 +170,79 @@ func (t *text) summarize(n *Notice) {
 	t.limit /= 2
 	groups, described := n.byUrgency(), map[string]bool{}
 	for i, g := range groups {
-		flapping := map[bool]string{true: " (flapping)"}[g.flapping]
-		if !t.linef("[%s] %s: %d %s%s", clip(string(g.first.Severity), maxName), clip(g.rule, maxName), g.count, clip(string(g.state), maxName), flapping) {
+		title, remark := g.first.title(), ""
+		if g.cause == silentGateway {
+			remark = " for gateways, whose sensors have their own alarms"
+		}
+		if g.flapping {
+			remark += " (flapping)"
+		}
+		if !t.linef("[%s] %s: %d %s%s", clip(string(g.first.Severity), maxName), title, g.count, clip(string(g.state), maxName), remark) {
 			fmt.Fprintf(t, "... and %s\n", plural.Count(len(groups)-i, "more count"))
 			break
 		}
-		for _, line := range []string{t.Conditions[g.rule], g.first.Description} {
-			if line != "" && !described[g.rule] {
+		condition, description := t.explanation(&g.first)
+		for _, line := range []string{condition, description} {
+			if line != "" && !described[title] {
 				t.linef("  %s", clip(line, min(maxSentence, limit/8)))
 			}
 		}
-		described[g.rule] = true
+		described[title] = true
 	}
-	// The newest event is always shown, because it is the present state of an alarm that flaps.
-	last := t.lineOf(&n.Last)
 	t.WriteString("\n")
-	t.limit = limit - len(last)
-	listed := 0
-	for listed < min(len(n.Events), n.Total-1) && t.linef("%s", t.lineOf(&n.Events[listed])) {
-		listed++
+	t.limit = limit
+	t.list(n)
+}
+
+// list adds as many events as fit, by their causes and then in the order of the topic. The newest event is always
+// shown, because it is the present state of an alarm that flaps.
+func (t *text) list(n *Notice) {
+	earlier := slices.Clone(n.Events)
+	if n.keptLast {
+		earlier = earlier[:len(earlier)-1]
 	}
-	if more := n.Total - 1 - listed; more > 0 {
+	slices.SortStableFunc(earlier, func(a, b Event) int { return int(a.cause()) - int(b.cause()) })
+
+	last := t.lineOf(&n.Last)
+	room := t.limit - t.Len() - len(last)
+	var before, after []string // the newest event
+	for i := range earlier {
+		line := t.lineOf(&earlier[i]) + "\n"
+		if room -= len(line); room < 0 {
+			break
+		}
+		if earlier[i].cause() <= n.Last.cause() {
+			before = append(before, line)
+		} else {
+			after = append(after, line)
+		}
+	}
+
+	more := n.Total - 1 - len(before) - len(after)
+	t.WriteString(strings.Join(before, ""))
+	if more > 0 && after == nil {
 		fmt.Fprintf(t, "... %d more, and last:\n", more)
 	}
-	t.WriteString(last + "\n")
+	t.WriteString(last + "\n" + strings.Join(after, ""))
+	if more > 0 && after != nil {
+		fmt.Fprintf(t, "... and %d more\n", more)
+	}
+}
+
+// title returns the rule of an event, or that the rule lacks data.
+func (e *Event) title() string {
+	if e.cause() == missingData {
+		return "No data for the rule " + clip(e.Rule, maxName)
+	}
+	return clip(e.Rule, maxName)
 }
 
 // lineOf returns an event as one line of a list.
 func (d *Details) lineOf(e *Event) string {
 	line := fmt.Sprintf("%s  %s %s for %s", d.time(e.Time), clip(e.Rule, maxName), clip(string(e.shownState()), maxName), d.nameOf(e))
+	if e.cause() == missingData {
+		line = fmt.Sprintf("%s  No data from %s for the rule %s: %s", d.time(e.Time), d.nameOf(e), clip(e.Rule, maxName), clip(string(e.shownState()), maxName))
+	}
 	for _, tag := range d.deviceOf(e).Tags {
 		line += ", " + clip(tag[0]+" "+tag[1], maxName)
 	}
@@ -252,7 +250,7 @@ func (d *Details) lineOf(e *Event) string {
 	switch {
 	case e.State == alarm.Acknowledged || e.Reason == alarm.Manual:
 		details = strings.TrimSuffix("by "+e.By+e.ClearedBy+": "+e.Note, ": ")
-	case e.Reason != "":
+	case e.Reason != "" && e.Reason != alarm.NoData:
 		details = explain(e.Reason)
 	case e.Present != nil:
 		details = fmt.Sprintf("at %s: %s; at the raise: %s", d.time(e.PresentAt), strings.Join(d.valuesOf(e, e.Present), ", "), details)

@@ -140,7 +140,10 @@ export function alarmPage(ctx) {
         { class: 'body stack' },
         r
           ? [
-              r.description && h('p', {}, r.description),
+              // The description says what to do if the condition holds.
+              found.value?.alarm?.reason !== 'no-data' &&
+                r.description &&
+                h('p', {}, r.description),
               definition(r),
               coverageOf(r),
               r.problem && warning(r.problem),

@@ -39,6 +39,7 @@ async function readAlarms({ limit = 10, ...filter }, ids, signal) {
     .sort(
       (a, b) =>
         SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity) ||
+        Number(a.reason === 'no-data') - Number(b.reason === 'no-data') ||
         ms(b.since) - ms(a.since),
     );
   return {

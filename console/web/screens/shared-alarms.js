@@ -2,7 +2,7 @@
 
 import { href } from '../base/address.js';
 import { get } from '../base/api.js';
-import { count, json, when } from '../base/format.js';
+import { count, counted, json, when } from '../base/format.js';
 import { deviceName, deviceText } from '../base/labels.js';
 import { h } from '../base/nodes.js';
 import { user } from '../base/rights.js';
@@ -39,17 +39,18 @@ export const absence = (usual, limited) =>
 
 /** The values of an alarm or event, one text for each. @param {Record<string, any>} values */
 export function valueTexts(values, longest = 80) {
-  // An alarm about missing data or silence has two fixed values instead of the rule's fields.
+  // An alarm about missing data or silence has fixed values instead of the rule's fields.
   const names = Object.keys(values).sort().join();
   if (names === 'lastValue,noData') {
     const last = values.lastValue ? `, last value ${when(values.lastValue)}` : '';
     return [`No usable value for ${values.noData}${last}`];
   }
-  if (names === 'lastMessage,silent') {
+  if (names === 'lastMessage,silent' || names === 'lastMessage,sensors,silent') {
     return [
       values.lastMessage
         ? `Last message ${when(values.lastMessage)}`
         : 'Time of the last message unknown',
+      ...(values.sensors ? [`Gateway of ${counted(values.sensors, 'sensor')}`] : []),
     ];
   }
   const text = (/** @type {unknown} */ v) =>

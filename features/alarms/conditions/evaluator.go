@@ -22,7 +22,8 @@ import (
 //
 // # Steps for a record
 //
-//  1. The rules about silence whose key is the sender hear the record, whatever its payload is.
+//  1. The rules about silence whose key is the sender hear the record, whatever its payload is. They
+//     also hear the gateway that has forwarded the record.
 //  2. The payload is divided into events as a pipeline does, and each event is scanned once.
 //  3. Each rule evaluates its raising condition. Rules with the same key or event time share its value,
 //     and rules with Remember share a [memory] of the fields that the event lacks.
@@ -30,6 +31,9 @@ import (
 //  5. The clearing condition is evaluated only if the tracker has state for the key, and the values are
 //     written only if the tracker asks for them. A normal message therefore allocates at most its topic.
 type Evaluator struct {
+	// GatewayOf returns the device that speaks for a sensor, or "". It may be nil.
+	GatewayOf func(deviceID string) string
+
 	tracker *tracker.Tracker
 	topic   string
 	origins mqtttopic.Origins // of hidden device IDs
@@ -133,6 +137,7 @@ func (e *Evaluator) Apply(partition int32, r *partition.Record, s Sender) {
 	e.describe(partition)
 	e.turn++
 	e.hear(func(key *derived) bool { return key.x == nil })
+	e.hearGateway()
 	if e.scanner != nil {
 		e.read(r.Value)
 	}

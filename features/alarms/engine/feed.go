@@ -76,6 +76,7 @@ func (t *term) openFeed(topic string, at input.Position) *feed {
 		topic: topic, source: t.input.Add(name, at), evaluator: conditions.NewEvaluator(t.tracker, topic),
 		advanced: windows.MinTick, gapAt: windows.MinTick, readableAt: t.now(),
 	}
+	f.evaluator.GatewayOf = t.o.GatewayOf
 	t.feeds = append(t.feeds, f)
 	return f
 }

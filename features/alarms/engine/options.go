@@ -44,6 +44,8 @@ type Options struct {
 	// Disabled reports for each device whether it is disabled. With an error, it may report some devices. If
 	// Disabled is nil, only a change in the device log disables a device.
 	Disabled func(ctx context.Context, deviceIDs []string) (map[string]tracker.Enablement, error)
+	// GatewayOf returns the device that speaks for a sensor, or "". If it is nil, the hub has no sensors.
+	GatewayOf func(deviceID string) string
 	// Latest returns the next devices and modules of a partition with their latest values, or none at the end.
 	// If Latest is nil, rules start without values.
 	Latest func(ctx context.Context, partition int32, after device.Ref) ([]latest.Row, error)

@@ -29,6 +29,8 @@ type Options struct {
 	Load func(sender device.Ref) ([]byte, error)
 	// Disabled is as in [tracker.Options]. It may be nil.
 	Disabled func(deviceIDs []string) map[string]tracker.Enablement
+	// GatewayOf is as in [conditions.Evaluator]. It may be nil.
+	GatewayOf func(deviceID string) string
 }
 
 // Result is what a rule has done.
@@ -74,6 +76,7 @@ func New(o Options) (*Replay, error) {
 	r := &Replay{o: o, compiled: compiled, missing: map[device.Ref]bool{}, until: windows.Unlimited}
 	r.tracker = tracker.New(tracker.Options{MaxBytes: o.MaxBytes, Selects: func(_ *tracker.Rule, id string) bool { return r.selects(id) }, Disabled: o.Disabled})
 	r.evaluator = conditions.NewEvaluator(r.tracker, o.Rule.Topic)
+	r.evaluator.GatewayOf = o.GatewayOf
 	return r, nil
 }
 

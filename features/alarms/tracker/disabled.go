@@ -12,6 +12,8 @@ import (
 type Enablement struct {
 	Disabled bool
 	Changed  time.Time // zero: never
+	// Sensors is the number of sensors and child devices for which the device is the gateway.
+	Sensors int
 }
 
 // status says whether the device of a sender may send. The twin history lacks that fact, and reading all
@@ -61,6 +63,12 @@ func (t *Tracker) askAbout(ids []string, at windows.Tick) {
 		} else if known {
 			t.DeviceStatus(id, false, windows.TickOf(a.Changed))
 		}
+
+		for _, r := range t.sorted {
+			if s := r.watched(id); s != nil {
+				s.sensors = int32(answers[id].Sensors)
+			}
+		}
 	}
 }
 
@@ -102,7 +110,7 @@ func (t *Tracker) DeviceStatus(id string, off bool, at windows.Tick) {
 			}
 		default:
 			if at > s.from {
-				s.from, s.heard = at, false
+				s.from, s.last = at, 0
 				t.moveBound(r.senders, s)
 			}
 			s.status, r.nextScan = enabled, min(r.nextScan, r.overdueAt(s))

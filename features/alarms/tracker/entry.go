@@ -130,6 +130,9 @@ func (e *entry) event(state alarm.State, at, now windows.Tick, values []byte) al
 		Flapping: e.flapping(now), Since: e.since.Time(), Values: values, Notify: r.Notify, Description: r.Description,
 		Reason: e.reason(), Origin: e.origin(),
 	}
+	if e.noData {
+		event.NoData, event.Description = true, alarm.NoDataDescription
+	}
 	if e.deviceID != "" {
 		event.DeviceID = new(e.deviceID)
 	}

@@ -30,11 +30,12 @@ type Filter struct {
 	Members Members `json:"-"`
 }
 
-// Cursor is the place of an alarm in the list: active before cleared, then the most urgent first, and then
-// the newest first.
+// Cursor is the place of an alarm in the list: active before cleared, then the most urgent first, then those
+// about missing data last, and then the newest first.
 type Cursor struct {
 	Cleared bool         `json:"c,omitempty"`
 	Rank    int          `json:"s"`
+	NoData  bool         `json:"n,omitempty"`
 	Since   windows.Tick `json:"t"`
 	Rule    string       `json:"r"`
 	Key     string       `json:"k"`
@@ -47,7 +48,7 @@ func (a *Cursor) compare(b *Cursor) int {
 		}
 		return -1
 	}
-	if c := cmp.Or(cmp.Compare(a.Rank, b.Rank), cmp.Compare(b.Since, a.Since)); c != 0 {
+	if c := cmp.Or(cmp.Compare(a.Rank, b.Rank), countIf(a.NoData)-countIf(b.NoData), cmp.Compare(b.Since, a.Since)); c != 0 {
 		return c
 	}
 	return cmp.Or(strings.Compare(a.Rule, b.Rule), strings.Compare(a.Key, b.Key))
@@ -79,7 +80,7 @@ func (t *Tracker) List(f Filter, now windows.Tick) Page {
 		rank := r.Severity.Rank()
 		f.each(r, func(e *entry) {
 			page.Total++
-			c := Cursor{Cleared: !e.active, Rank: rank, Since: e.since, Rule: r.Name, Key: e.key}
+			c := Cursor{Cleared: !e.active, Rank: rank, NoData: e.noData, Since: e.since, Rule: r.Name, Key: e.key}
 			if f.After != nil && c.compare(f.After) <= 0 || last != nil && c.compare(last) > 0 {
 				return
 			}

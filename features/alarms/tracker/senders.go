@@ -37,11 +37,15 @@ type Senders struct {
 }
 
 type sender struct {
-	key    string
-	from   windows.Tick // when the silence began
-	bound  windows.Tick // as stored
-	heard  bool         // from is the arrival time of a message
+	key   string
+	from  windows.Tick // when the silence began
+	bound windows.Tick // as stored
+	// last is the time of the last message, or 0 if that is unknown. It can lie before from, because the tracker
+	// may learn of a new device with a time that is later than the device's first message.
+	last   windows.Tick
 	status status
+	// sensors is [Enablement.Sensors], as of the time at which the status was asked for.
+	sensors int32
 
 	// The newest time of measurement among the usable values, or 0, and how much later that reading arrived.
 	lagMillis int32

@@ -33,7 +33,7 @@ func (t *Tracker) Heard(r *Rule, key string, arrival windows.Tick) {
 			continue
 		}
 		if e := r.entries[key]; e != nil && e.active {
-			t.clear(e, arrival, arrival, silenceValues(r, &sender{from: arrival, heard: true}), "")
+			t.clear(e, arrival, arrival, silenceValues(r, &sender{last: arrival}), "")
 			t.update(e)
 		} else if e != nil && e.dismissed != windows.Unset {
 			e.dismissed = windows.Unset
@@ -48,13 +48,26 @@ func (t *Tracker) Heard(r *Rule, key string, arrival windows.Tick) {
 	t.hear(table, s, arrival)
 }
 
+// HeardGateway is Heard for a message that a gateway has forwarded. The key of r must be the device ID.
+func (t *Tracker) HeardGateway(r *Rule, id string, arrival windows.Tick) {
+	// A gateway that the tracker does not know has been deleted, or its silence begins when it is reported.
+	s := r.senders.find(id)
+	if s == nil {
+		return
+	}
+
+	t.Heard(r, id, arrival)
+	s.status = unasked // the gateway may get further sensors before its next silence
+}
+
 // hear ends the silence of a sender at a time.
 func (t *Tracker) hear(table *Senders, s *sender, arrival windows.Tick) {
 	if s.status == disabled { // the record that enabled the device may have been lost in a gap
 		s.status = unasked
 	}
-	if arrival >= s.from {
-		s.from, s.heard = arrival, true
+	s.from = max(s.from, arrival)
+	if arrival >= table.forgotten { // or else a later message may have been forgotten
+		s.last = max(s.last, arrival)
 	}
 	if s.from > s.bound {
 		t.moveBound(table, s)
@@ -159,11 +172,14 @@ func (t *Tracker) raiseFor(e *entry, s *sender, at windows.Tick) bool {
 // silenceValues returns the values of an alarm about silence or missing data. An unknown time is null.
 func silenceValues(r *Rule, s *sender) []byte {
 	var last *time.Time
-	if s.heard {
-		last = new(s.from.Time())
+	if s.last != 0 {
+		last = new(s.last.Time())
 	}
 	if r.noData {
 		return fmt.Appendf(nil, `{"noData":%q,"lastValue":%s}`, r.NoData, mustMarshal(last))
+	}
+	if s.sensors > 0 {
+		return fmt.Appendf(nil, `{"silent":%q,"lastMessage":%s,"sensors":%d}`, r.Silent, mustMarshal(last), s.sensors)
 	}
 	return fmt.Appendf(nil, `{"silent":%q,"lastMessage":%s}`, r.Silent, mustMarshal(last))
 }

@@ -22,11 +22,13 @@ type Devices interface {
 	Partitions() int32
 }
 
-// Options configure the route. All but Latest are required.
+// Options configure the route. All but Latest and GatewayOf are required.
 type Options struct {
 	Past    pastsql.Service
 	Devices Devices
 	Latest  Latest
+	// GatewayOf returns the device that speaks for a sensor, or "".
+	GatewayOf func(deviceID string) string
 	// Endless returns the context of a call that may last as long as its client waits.
 	Endless func(*rest.Call) (context.Context, context.CancelFunc)
 }

@@ -46,6 +46,7 @@ type dryRun struct {
 	beginsLater bool // the history does not reach back to the start of the range
 	started     bool
 	enabled     map[string]bool // the devices that can get an alarm about missing data
+	gateways    gateways
 	response    Response
 }
 
@@ -65,6 +66,8 @@ func run(ctx context.Context, rule alarm.Rule, span pastsql.Range, place pastsql
 	// Alarms and twins take up to a third of the memory each. Sorting and the events take the rest.
 	memory := t.reading.MaxMemory
 	o := replay.Options{Rule: rule, MaxBytes: memory / 3, MaxEvents: maxEvents, MaxEventBytes: maxEventBytes}
+	t.gateways = gateways{ofSensor: from.GatewayOf, parents: map[string]string{}, edges: map[string]string{}}
+	o.GatewayOf = t.gateways.of
 	if rule.NoData != "" && rule.WatchesDevices() {
 		t.enabled, o.Disabled = map[string]bool{}, t.disabled
 	}
@@ -113,7 +116,7 @@ func (t *dryRun) read(ctx context.Context) error {
 		if err := t.start(ctx, r.Arrival); err != nil {
 			return err
 		}
-		if t.response.Records++; fleet && !t.replay.Watches(partition.Text(r.Key)) {
+		if t.response.Records++; fleet && !t.matters(partition.Text(r.Key)) {
 			return nil // a device that has been deleted since would stay silent for ever
 		}
 		if n := t.response.Records; !fleet && (n <= sampleAll || n%sampleEvery == 0) {
@@ -129,6 +132,15 @@ func (t *dryRun) read(ctx context.Context) error {
 		return err
 	}
 	return t.start(ctx, windows.TickOf(t.response.To))
+}
+
+// matters reports whether a rule about silence watches a device or its gateway.
+func (t *dryRun) matters(deviceID string) bool {
+	if t.replay.Watches(deviceID) {
+		return true
+	}
+	gateway := t.gateways.of(deviceID)
+	return gateway != "" && t.replay.Watches(gateway)
 }
 
 // start applies the rule, unless it has been applied. If the history lacks the beginning of the range, the
@@ -173,6 +185,9 @@ func (t *dryRun) addDevices(ctx context.Context, partition int32, after device.R
 		id := &docs[i].Identity
 		if last = id.Ref(); last.Module != "" || id.Status == device.Disabled && t.replay.WatchesFleet() {
 			continue
+		}
+		if t.rule.Silent != "" {
+			t.gateways.add(id)
 		}
 		if t.enabled != nil {
 			t.enabled[id.DeviceID] = true

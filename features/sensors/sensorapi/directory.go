@@ -66,6 +66,17 @@ func (d Directory) Sensor(ctx context.Context, ref device.Ref) (*device.Sensor, 
 	return s, nil
 }
 
+// GatewayOf implements deviceactor.Sensors.
+func (d Directory) GatewayOf(deviceID string) string {
+	if a, ok := d.Store.AssignmentOf(deviceID); ok && !store.IsLogin(a.Via) {
+		return a.Via
+	}
+	return ""
+}
+
+// CountByGateway implements deviceactor.Sensors.
+func (d Directory) CountByGateway() map[string]int { return d.Store.CountByGateway() }
+
 // Shared implements [group.Gateways].
 func (d Directory) Shared(members group.Members) (gateways []string) {
 	for _, r := range d.Store.Rules() {

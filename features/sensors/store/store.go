@@ -79,6 +79,15 @@ func (s *Store) Behind(gatewayID string) []Assignment {
 	return s.list(func(r *rule) bool { return r.Via == gatewayID })
 }
 
+// CountByGateway returns the number of sensors of each gateway that has a rule.
+func (s *Store) CountByGateway() map[string]int {
+	x, counts := s.latest(), map[string]int{}
+	for g := range x.byGateway {
+		counts[g.id] += x.gateways[g]
+	}
+	return counts
+}
+
 func (s *Store) list(of func(*rule) bool) (all []Assignment) {
 	for _, r := range s.latest().rules {
 		if of(r) {
