@@ -121,6 +121,8 @@ type AdminOptions struct {
 	KeySource func(ctx context.Context, deviceID string) (string, error)
 	// SensorGateways finds the gateways that a limited user must not use. It may be nil.
 	SensorGateways group.Gateways
+	// SensorMoves adds the assignments of sensors to exports and imports. It may be nil.
+	SensorMoves SensorMoves
 	// IsGateway is true if the node is an edge gateway.
 	IsGateway bool
 
@@ -186,7 +188,7 @@ func NewAdmin(o AdminOptions) (*Admin, error) {
 		pools:    newAdminPools(o.Pools),
 		document: document,
 	}
-	a.mover = NewMover(MoverOptions{Hub: o.Hub, Moves: o.Moves, Sealer: o.Sealer, Random: a.Random, Trouble: o.Trouble})
+	a.mover = NewMover(MoverOptions{Hub: o.Hub, Moves: o.Moves, Sensors: o.SensorMoves, Sealer: o.Sealer, Random: a.Random, Trouble: o.Trouble})
 	a.gate, err = access.New(access.Options{
 		Surface: &a.Surface, Token: o.Token, Hub: o.HubName, Store: o.Users, SignOn: o.SignOn, Operations: a.operationsOf, Warnings: o.UserWarnings,
 		Registerer: o.Registerer,

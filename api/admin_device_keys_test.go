@@ -30,7 +30,7 @@ func TestADeviceKeepsItsProvisioningRecord(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	line, err := exportOf(apitest.Sealer(t), &d, true, "")
+	line, err := exportOf(apitest.Sealer(t), &d, true, "", nil)
 	if err != nil {
 		t.Fatal(err)
 	}

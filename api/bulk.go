@@ -43,12 +43,15 @@ type importRecord struct {
 		Desired  json.RawMessage `json:"desired"`
 		Reported json.RawMessage `json:"reported"` // read by imports of the admin API alone
 	} `json:"properties"`
+	Sensor *SensorAssignment `json:"sensor"` // a bulk request ignores it
 }
 
 func (r *importRecord) ref() device.Ref { return device.Ref{Device: r.ID, Module: r.ModuleID} }
 
 // mode returns the import mode in lower case.
 func (r *importRecord) mode() string { return strings.ToLower(string(r.ImportMode)) }
+
+func (r *importRecord) deletes() bool { return strings.HasPrefix(r.mode(), "delete") }
 
 // bulkError is an item that failed.
 type bulkError struct {

@@ -26,7 +26,7 @@ func TestOnlyOtherCredentialsEndIssuedCertificates(t *testing.T) {
 	}
 	certify("A")
 	copied := admin("GET", "/devices/d", "")
-	exported, err := exportOf(nil, stored("d"), false, "create")
+	exported, err := exportOf(nil, stored("d"), false, "create", nil)
 	if err != nil {
 		t.Fatal(err)
 	}

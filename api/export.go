@@ -48,6 +48,7 @@ type exportLine struct {
 	ParentScopes   []string           `json:"parentScopes"`
 	Provisioning   *device.Origin     `json:"provisioning,omitempty"`
 	Certificate    json.RawMessage    `json:"certificate,omitempty"`
+	Sensor         *SensorAssignment  `json:"sensor,omitempty"`
 }
 
 type exportProperties struct {
@@ -55,7 +56,7 @@ type exportProperties struct {
 	Reported json.RawMessage `json:"reported"`
 }
 
-func exportOf(s *credential.Sealer, d *device.Document, keys bool, mode importMode) ([]byte, error) {
+func exportOf(s *credential.Sealer, d *device.Document, keys bool, mode importMode, sensor *SensorAssignment) ([]byte, error) {
 	e, err := deviceOf(s, d.Entry)
 	if err != nil {
 		return nil, err
@@ -73,7 +74,7 @@ func exportOf(s *credential.Sealer, d *device.Document, keys bool, mode importMo
 		Authentication: e.Authentication, TwinETag: t.ETag(), Tags: t.Tags.AppendDocument(nil),
 		Properties:   exportProperties{desired, t.Reported.AppendDocument(nil)},
 		Capabilities: e.Capabilities, DeviceScope: e.DeviceScope, ParentScopes: e.ParentScopes, Provisioning: e.Provisioning,
-		Certificate: e.Certificate,
+		Certificate: e.Certificate, Sensor: sensor,
 	}), nil
 }
 

@@ -95,6 +95,7 @@ type importRun struct {
 	mu      sync.Mutex // guards what follows
 	report  ImportReport
 	orphans orphans
+	pending pendingAssignments
 	under   map[int]bool // lines that were read and are not decided
 }
 
@@ -169,7 +170,10 @@ func (r *importRun) read(whole context.Context, in io.Reader) error {
 	if err := g.Wait(); err != nil {
 		return err
 	}
-	return r.adopt(whole)
+	if err := r.adopt(whole); err != nil {
+		return err
+	}
+	return r.assign(whole)
 }
 
 func (r *importRun) split(ctx context.Context, in io.Reader, lanes []chan importLine) error {
@@ -232,13 +236,8 @@ func (r *importRun) decide(ctx context.Context, l *importLine) error {
 	})
 	switch {
 	case err == nil:
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		delete(r.under, l.number)
-		if unchanged {
-			r.report.Unchanged++
-		} else {
-			r.report.Imported++
+		if !r.postpone(l, unchanged) {
+			r.accept(l.number, unchanged)
 		}
 		return nil
 	case rest.Classify(err).Status >= http.StatusInternalServerError && !errors.Is(err, rest.ErrNotYet):
@@ -253,6 +252,17 @@ func (r *importRun) decide(ctx context.Context, l *importLine) error {
 	}
 	r.refuse(l, err)
 	return nil
+}
+
+func (r *importRun) accept(line int, unchanged bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	delete(r.under, line)
+	if unchanged {
+		r.report.Unchanged++
+	} else {
+		r.report.Imported++
+	}
 }
 
 func (r *importRun) refuse(l *importLine, err error) {

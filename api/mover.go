@@ -22,6 +22,8 @@ type MoverOptions struct {
 	Trouble func() error // why the node can't write, nil while it can; nil: not known
 	// Configurations are exported and imported, too; nil: there are none.
 	Configurations Configurations
+	// Sensors adds each sensor's assignment to its line; nil: there are none.
+	Sensors SensorMoves
 }
 
 // Mover writes all devices and modules as import records, one a line, and carries out such
@@ -37,8 +39,8 @@ func NewMover(o MoverOptions) *Mover {
 	return &Mover{o}
 }
 
-// Export passes all devices and their modules to line, which must not keep them: partition
-// by partition, a device before its modules. keys says whether symmetric keys are in them.
+// Export passes all devices and their modules to line, which must not keep them: the gateways of sensors,
+// and then partition by partition, a device before its modules. keys says whether symmetric keys are in them.
 // As in Azure's export jobs, the lines have no importMode, so an import job restores existing devices.
 func (m *Mover) Export(ctx context.Context, keys bool, line func([]byte) error) error {
 	return m.export(ctx, keys, "", line)
@@ -46,6 +48,27 @@ func (m *Mover) Export(ctx context.Context, keys bool, line func([]byte) error) 
 
 // export is Export with an import mode for every line.
 func (m *Mover) export(ctx context.Context, keys bool, mode importMode, line func([]byte) error) error {
+	sensors, gateways, err := m.sensors(ctx)
+	if err != nil {
+		return err
+	}
+	write := func(d *device.Document) error {
+		text, err := exportOf(m.o.Sealer, d, keys, mode, sensors[d.Identity.Ref()])
+		if err != nil {
+			return err
+		}
+		return line(text)
+	}
+
+	// An import goes piece by piece, and cannot assign a sensor before its gateway exists.
+	written := map[device.Ref]bool{}
+	for i := range gateways {
+		if err := write(&gateways[i]); err != nil {
+			return err
+		}
+		written[gateways[i].Identity.Ref()] = true
+	}
+
 	for p := range m.o.Moves.Partitions() {
 		after := device.Ref{}
 		for {
@@ -58,14 +81,10 @@ func (m *Mover) export(ctx context.Context, keys bool, mode importMode, line fun
 				return err
 			}
 			for i := range page {
-				if page[i].ComesWithDevice() {
+				if page[i].ComesWithDevice() || written[page[i].Identity.Ref()] {
 					continue
 				}
-				text, err := exportOf(m.o.Sealer, &page[i], keys, mode)
-				if err == nil {
-					err = line(text)
-				}
-				if err != nil {
+				if err := write(&page[i]); err != nil {
 					return err
 				}
 			}
@@ -76,6 +95,36 @@ func (m *Mover) export(ctx context.Context, keys bool, mode importMode, line fun
 		}
 	}
 	return nil
+}
+
+// sensors returns the assignments by device, and the devices that are their gateways.
+func (m *Mover) sensors(ctx context.Context) (sensors map[device.Ref]*SensorAssignment, gateways []device.Document, err error) {
+	if m.o.Sensors == nil {
+		return nil, nil, nil
+	}
+
+	all := m.o.Sensors.Assignments(ctx)
+	err = m.patiently(ctx, func(ctx context.Context) error {
+		sensors, gateways = map[device.Ref]*SensorAssignment{}, nil
+		seen := map[device.Ref]bool{}
+		for i := range all {
+			sensors[device.Ref{Device: all[i].DeviceID}] = &all[i]
+			via := device.Ref{Device: all[i].Via}
+			if seen[via] || via.Valid() != nil { // a shared login is no device
+				continue
+			}
+			seen[via] = true
+
+			gateway, err := m.o.Hub.Twin(ctx, via)
+			if err == nil {
+				gateways = append(gateways, gateway)
+			} else if !errors.Is(err, device.ErrNotFound) {
+				return err
+			}
+		}
+		return nil
+	})
+	return sensors, gateways, err
 }
 
 // patience is how long a stream waits for a partition that is moving or

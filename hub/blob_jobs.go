@@ -27,6 +27,7 @@ func (n *nodeServers) newBlobJobs() *transfer.Jobs {
 		Settings: n.node, Containers: jobContainers{n.files.Containers()}, Sealer: n.sealer,
 		Registry: api.NewMover(api.MoverOptions{
 			Hub: api.NonAdminHub{Hub: n.node, Revoked: n.node.Revoked}, Moves: n.node, Configurations: n.node, Sealer: n.sealer, Trouble: n.disk.Trouble,
+			Sensors: n.features.sensorMoves(),
 		}),
 		Mine: func() bool { return n.node.Owns(n.node.PartitionOf(blobJobsKey)) },
 		Now:  n.Env.Clock.Now, Logger: n.Env.Logger,

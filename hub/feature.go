@@ -98,6 +98,8 @@ type Hooks struct {
 	Rewriter pastsql.Rewriter
 	// Repairs corrects the past rows of pipelines. Only one feature may set it.
 	Repairs pipelineapi.Repairs
+	// SensorMoves exports and imports the assignments of sensors. Only one feature may set it.
+	SensorMoves api.SensorMoves
 	// KeySource implements [api.AdminOptions.KeySource] for a feature that gives keys to devices.
 	KeySource func(ctx context.Context, deviceID string) (string, error)
 	// TagReaders list the feature's stored conditions, keys and queries that read tags. A user who is

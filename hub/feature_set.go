@@ -211,6 +211,16 @@ func (s featureSet) keySource(ctx context.Context, deviceID string) (string, err
 	return "", nil
 }
 
+// sensorMoves returns nil if no feature has sensors.
+func (s featureSet) sensorMoves() api.SensorMoves {
+	for _, h := range s {
+		if h.SensorMoves != nil {
+			return h.SensorMoves
+		}
+	}
+	return nil
+}
+
 func (s featureSet) hasImages() bool {
 	return slices.ContainsFunc(s, func(h *Hooks) bool { return h.HasImages != nil && h.HasImages() })
 }

@@ -85,7 +85,7 @@ func (n *nodeServers) admin(ctx context.Context, filters *ipFilters, health api.
 		Queries: n.node, Live: liveQueries{n.node}, Latest: n.node, Indexes: n.node, Moves: n.node, Histories: n.node, Verdicts: n.node,
 		Backups: backupAdapter{n}, Pipelines: n.pipelines, Schemas: n.node.Catalog.Schemas, ActorStates: pipelineadmin.ActorStates{Node: n.node},
 		References: pipelineadmin.References{Node: n.node}, TopicManager: n.topicManager(), Resources: n.resources,
-		Groups: n.groups, GroupDevices: n.node, SensorGateways: n.node.Sensors(), Tags: n.groupTags, UserWarnings: n.userWarnings,
+		Groups: n.groups, GroupDevices: n.node, SensorGateways: n.node.Sensors(), SensorMoves: n.features.sensorMoves(), Tags: n.groupTags, UserWarnings: n.userWarnings,
 		Routes: n.features.adminRoutes, KeySource: n.features.keySource, Revoked: n.node.Revoked, IsGateway: n.Env.IsGateway(),
 		Routing:    routeadmin.Routing{Node: n.node, Log: n.log, Hub: n.cfg.Hub, Sealer: n.sealer, Private: n.cfg.Routing.PrivateWebhooks},
 		Topics:     n.settledTopics(),

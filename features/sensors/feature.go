@@ -40,11 +40,12 @@ func open(p *hub.Parts, needs Needs) (*hub.Hooks, error) {
 		AdminRoutes: func(*api.Admin) []rest.Route {
 			return sensorapi.Routes(sensorapi.Options{Directory: directory, Generic: p.Config.MQTT.AcceptsGeneric(), GroupTags: p.GroupTags})
 		},
-		Resources:  []resource.Source{rules.Source()},
-		TagWriters: func(context.Context) []protect.Writer { return sensorapi.TagWriters(rules.Rules()...) },
-		Calls:      rules.Calls(),
-		Health:     func() []api.Component { return health(*latest.Load()) },
-		Run:        func(ctx context.Context) { rules.Run(ctx, func(all []store.Status) { latest.Store(&all) }) },
+		Resources:   []resource.Source{rules.Source()},
+		TagWriters:  func(context.Context) []protect.Writer { return sensorapi.TagWriters(rules.Rules()...) },
+		SensorMoves: rules,
+		Calls:       rules.Calls(),
+		Health:      func() []api.Component { return health(*latest.Load()) },
+		Run:         func(ctx context.Context) { rules.Run(ctx, func(all []store.Status) { latest.Store(&all) }) },
 	}, nil
 }
 

@@ -24,7 +24,7 @@ func newDeviceExportCmd(a *cli.App) *cobra.Command {
 		Annotations: cli.ReadOnly(),
 	}
 	cmd.Long = "Export all devices and modules with their keys and twins to FILE or standard output. The output has one JSON " +
-		"object per line, in the same format as an Azure IoT Hub export job."
+		"object per line, in the same format as an Azure IoT Hub export job. A sensor's line also has its assignment to a gateway."
 	f := cli.AddAdminFlags(a, cmd)
 	noKeys := cmd.Flags().Bool("no-keys", false, "do not export symmetric keys")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

@@ -33,7 +33,7 @@ func newDeviceImportCmd(a *cli.App) *cobra.Command {
 			"as 007 and quoted columns stay text. Missing keys are generated. With --update, an existing device gets the values of its row's " +
 			"nonempty cells, and keeps everything else.\n\n" +
 			"An export has one JSON object per line, as written by \"gemello device export\" or by an Azure IoT Hub export job. " +
-			"With --update, the export replaces the keys, status, tags and desired properties of existing devices.",
+			"With --update, the export replaces the keys, status, tags, desired properties and sensor assignments of existing devices.",
 		Args: cobra.MaximumNArgs(1),
 		Example: "gemello device import devices.csv --keys keys.csv\n" +
 			"gemello device import devices.txt --refused refused.txt\n" +

@@ -115,7 +115,7 @@ func (o Options) problems(r *store.Rule) (problems []string) {
 	if !o.Generic && !mqtttopic.IsAzure(r.Template) {
 		problems = append(problems, "the rule "+r.Name+" has no effect until you set mqtt.broker: true or mqtt.generic: true, and restart the nodes")
 	}
-	if r.Create == 0 && len(o.Store.Sensors(r.Name)) == 0 {
+	if r.Create == 0 && len(o.Store.Sensors(r.Name)) == 0 && !o.Store.Awaits(r) {
 		problems = append(problems, "the rule "+r.Name+" has no sensors and may create none; add --create, or run 'gemello mqtt sensors assign'")
 	}
 	for _, other := range o.Store.Rules() {
