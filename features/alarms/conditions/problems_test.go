@@ -45,3 +45,28 @@ func TestALateReadingThatClearsAnAlarmIsReported(t *testing.T) {
 		}
 	}
 }
+
+func TestALateUploadIsReportedOnlyIfAnAlarmIsMissedOrStuck(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		name        string
+		newest, old int
+		pause       windows.Tick // between the two arrivals
+		warned      bool
+	}{
+		{name: "all is well", newest: 4, old: 5},
+		{name: "the alarm is active anyway", newest: 12, old: 13},
+		{name: "it must not clear the alarm", newest: 12, old: 4},
+		{name: "the alarm is missed", newest: 4, old: 12, warned: true},
+		{name: "the clock was set back", newest: 12, old: 4, pause: 2 * windows.Hour, warned: true},
+	} {
+		r := newRig(t, alarm.Rule{When: "t > 8", TimestampBy: "ts"})
+		r.send("a", fmt.Sprintf(`{"t":%d,"ts":"2025-01-03T00:00:00Z"}`, c.newest))
+		r.record.Arrival += c.pause
+		r.send("a", fmt.Sprintf(`{"t":%d,"ts":"2025-01-01T00:00:00Z"}`, c.old))
+
+		if lines := r.LastingRemarks("r0", r.record.Arrival); (len(lines) > 0) != c.warned {
+			t.Errorf("%s: the warnings are %q", c.name, lines)
+		}
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/remark"
 )
@@ -53,7 +54,9 @@ func (t *Tracker) hold(e *entry, o *Observation) {
 		return
 	case fault == remark.OutOfOrder:
 		r.ignored.Late++
-		o.ignore(remark.OutOfOrder, e.clock.newest-o.Time)
+		if e.misses(o) {
+			o.ignore(remark.OutOfOrder, e.clock.newest-o.Time)
+		}
 		return
 	}
 	m := message{time: o.Time, verdict: r.verdictOf(o)}
@@ -89,6 +92,23 @@ func (r *Rule) timeFault(e *entry, o *Observation) remark.Kind {
 		return remark.OutOfOrder
 	}
 	return ""
+}
+
+// misses reports whether an entry is worse off for dropping a message that is out of order. If it is not,
+// the message is only counted.
+func (e *entry) misses(o *Observation) bool {
+	longestWait := windows.Ticks(alarm.MaxOutOfOrder)
+	hasOnlyOldTimes := o.Arrival-e.clock.lastArrival > longestWait
+
+	switch verdict := e.rule.verdictOf(o); {
+	case e.clock.newest-o.Time <= longestWait: // the rule could wait for such messages
+		return true
+	case verdict == raises: // nobody has heard of that fault, unless the alarm is active anyway
+		return !e.holds()
+	case verdict == clears: // a late upload must not clear the alarm, but a clock that was set back leaves it stuck
+		return e.holds() && hasOnlyOldTimes
+	}
+	return false
 }
 
 // ignore reports a message whose event time is off by a span.
