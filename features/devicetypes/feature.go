@@ -66,6 +66,10 @@ func open(p *hub.Parts, exports *Exports) (*hub.Hooks, error) {
 			return p.Actors.CheckLevel(actors.LevelSnapshots, "wanted values and the settings stale_after, write, envelope, each, pairs, max_age and schema")
 		},
 		Readers: func() ([]pipeline.Definition, []alarm.Stored) { return readers(shared) },
+		HasSensorRules: func() bool {
+			rules, _ := shared.WithPrefix(settings.SensorRule)
+			return len(rules) > 0
+		},
 	}
 
 	*exports = Exports{types: types, stored: rereads}

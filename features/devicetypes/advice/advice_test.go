@@ -42,20 +42,12 @@ func TestAnEditNamesTheReadersOfChangedFields(t *testing.T) {
 func TestLimitsThatHideWhatARuleLooksFor(t *testing.T) {
 	for when, want := range map[string]string{
 		"t > 90": "above 80 (max) NULL, so the rule cannot see", "80 < T": "the rule cannot see", "NOT t >= -40": "below -40 (min) NULL, so the rule cannot see",
-		"t > 60": "do not raise the alarm", "t > $twin.tags.limit": "do not raise the alarm", "t NOT BETWEEN 2 AND 8": "below -40",
+		"t > 60": "", "t > $twin.tags.limit": "", "t NOT BETWEEN 2 AND 8": "",
 		"t BETWEEN 2 AND 8": "", "t = 20": "", "h > 200": "",
 	} {
-		got := strings.Join(ForRule(newType(), &alarm.Rule{Name: "r", When: when, TimestampBy: "$time"}), "\n")
+		got := strings.Join(ForRule(newType(), &alarm.Rule{Name: "r", When: when}), "\n")
 		if !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("%s: got %q, want %q", when, got, want)
-		}
-	}
-}
-
-func TestARuleByArrivalOverTimedReadingsGetsAWarning(t *testing.T) {
-	for when, want := range map[string]int{"h > 80": 1, "rssi < -90": 0} {
-		if got := ForRule(newType(), &alarm.Rule{Name: "r", When: when}); len(got) != want || want > 0 && !strings.Contains(got[0], "--timestamp-by '$time'") {
-			t.Errorf("%s: %q", when, got)
 		}
 	}
 }

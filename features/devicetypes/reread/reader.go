@@ -250,12 +250,15 @@ func (r *reader) judge(ctx context.Context, name string, row *history.Row, recor
 	}
 	index := r.read(row)
 	r.readings = bytes.ToValidUTF8(r.readings, []byte("\uFFFD")) // as the history's files have them
+	hasNewerTwin := !presentTwins && r.from.TwinChanged != nil && r.from.TwinChanged[index+1] > recorded
 	switch {
+	case hasNewerTwin && r.hasFailed(row): // such as the driver of a new firmware, on a message of the old one
+		return KeptTwin, nil
 	case r.hasFailed(row):
 		return KeptFailed, nil
 	case sameReadings(r.readings, row.Readings) && (readBy == "" || readBy == name):
 		return Same, nil
-	case !presentTwins && r.from.TwinChanged != nil && r.from.TwinChanged[index+1] > recorded:
+	case hasNewerTwin:
 		return KeptTwin, nil
 	case mayBeOfOtherType && hasFields(row.Readings) && !hasFields(r.readings):
 		return KeptTwin, nil

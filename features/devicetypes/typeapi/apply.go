@@ -130,7 +130,7 @@ func (h *handler) warnings(ctx context.Context, t *driver.Type, rules []alarm.St
 	ctx, cancel := context.WithTimeout(ctx, adviceTimeout)
 	defer cancel()
 	own, err := h.findDevices(ctx, 1, t.Selector)
-	if err == nil && len(own) == 0 {
+	if err == nil && len(own) == 0 && !h.awaitsDevices(ctx) {
 		list = append(list, "no device matches the condition "+t.Devices+" yet")
 	}
 	for _, other := range h.Catalog.Current().Entries {
@@ -153,6 +153,16 @@ func (h *handler) warnings(ctx context.Context, t *driver.Type, rules []alarm.St
 		}
 	}
 	return list
+}
+
+// awaitsDevices reports whether a type is likely to come before its devices, which is the right order.
+func (h *handler) awaitsDevices(ctx context.Context) bool {
+	if h.HasSensorRules != nil && h.HasSensorRules() { // the first message of a sensor creates its device
+		return true
+	}
+
+	ids, err := h.findDevices(ctx, 1)
+	return err == nil && len(ids) == 0
 }
 
 // findDevices returns the IDs of the first devices that all selectors select.

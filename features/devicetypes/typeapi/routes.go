@@ -41,7 +41,7 @@ type Fleet interface {
 	ChangeWanted(ctx context.Context, ref device.Ref, a device.Audit) (deliveries int, _ error)
 }
 
-// Options configure the routes. All fields but Rereads and Pools are required.
+// Options configure the routes. All fields but Rereads, Pools and HasSensorRules are required.
 type Options struct {
 	Catalog *catalog.Catalog
 	Engine  script.Engine
@@ -59,6 +59,8 @@ type Options struct {
 	Clock   func(context.Context, device.Ref) intake.Clock // asks all nodes
 	// Readers returns the hub's pipelines and alarm rules.
 	Readers func() ([]pipeline.Definition, []alarm.Stored)
+	// HasSensorRules reports whether the hub has any sensor rule.
+	HasSensorRules func() bool
 	// Forward makes another call of the admin API as the same user, and returns the response.
 	Forward func(ctx context.Context, c *rest.Call, by device.Audit, method string, body []byte, path ...string) ([]byte, error)
 }
