@@ -43,7 +43,7 @@ func (a *Admin) checkTags(ctx context.Context, c *rest.Call, twin device.Ref, ta
 }
 
 // warnOfNewReaders makes the response warn if the call stores a reader of a tag that a limited operator
-// could have set.
+// can change.
 func (a *Admin) warnOfNewReaders(ctx context.Context, c *rest.Call, o adminOperation) {
 	stores := c.R.Method != http.MethodGet && c.R.Method != http.MethodDelete && (o.right == users.Operate || o.right == users.Administer)
 	if !stores || a.o.Tags == nil || c.Group != nil {

@@ -40,22 +40,9 @@ func (n *nodeServers) userWarnings(ctx context.Context, u users.User) []string {
 	return append(n.groupTags.Warnings(ctx, u.Devices), n.groupTags.WritableWarnings(ctx, u)...)
 }
 
-// warnOfTags logs the warnings about tags until ctx ends. The log is the only place for those about the
-// configuration file and the service API.
+// warnOfTags logs the warnings about the groups of the configuration file, which have no other place.
 func (n *nodeServers) warnOfTags(ctx context.Context) {
 	for _, warning := range n.groupTags.Warnings(ctx, n.cfg.OIDC.Conditions()...) {
 		n.Env.Logger.Warn("a device group in oidc.roles depends on a tag that devices can influence", "warning", warning)
-	}
-	for warnings := func() []string { return n.groupTags.Exposed(ctx) }; ctx.Err() == nil; {
-		changed := n.node.SharedSettings().NextChange()
-		next := n.groupTags.Watch(ctx, "")
-		for _, warning := range warnings() {
-			n.Env.Logger.Warn("a stored condition or query depends on a tag that a limited operator could have set", "warning", warning)
-		}
-		warnings = next
-		select {
-		case <-changed:
-		case <-ctx.Done():
-		}
 	}
 }

@@ -43,14 +43,17 @@ func (n *nodeServers) openBackground(ctx context.Context) (err error) {
 func (n *nodeServers) addBackground(g *actor.Group, s *service, in *intake, admin *api.Admin) {
 	ctx, stop := s.Context, func(error) { s.end() }
 	tasks := []func(context.Context){
-		func(ctx context.Context) { <-ctx.Done() },
+		func(ctx context.Context) {
+			n.warnOfTags(ctx)
+			<-ctx.Done()
+		},
 		func(ctx context.Context) { in.filters.follow(ctx, in.recheckAddresses) },
 		func(ctx context.Context) {
 			ticker := pause.NewTicker(ctx, certificateCheck)
 			defer ticker.Stop()
 			n.cas.Watch(ctx, ticker.C)
 		},
-		n.policies.Follow, admin.Run, n.watchCluster, n.pressure.Run, n.holds.Run, n.figures.Run, n.files.Run, n.bridges.Run, n.warnOfTags, n.leading.Run,
+		n.policies.Follow, admin.Run, n.watchCluster, n.pressure.Run, n.holds.Run, n.figures.Run, n.files.Run, n.bridges.Run, n.leading.Run,
 	}
 	for _, task := range append(tasks, n.features.tasks()...) {
 		g.Add(func() error { task(ctx); return nil }, stop)

@@ -56,7 +56,7 @@ func TestALimitedUserIsUpdatedAndRestored(t *testing.T) {
 	sees(200, 200)
 }
 
-func TestANewReaderWarnsOfTagsThatALimitedOperatorCouldSet(t *testing.T) {
+func TestANewReaderWarnsOfTagsThatALimitedOperatorCanChange(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
@@ -76,13 +76,13 @@ func TestANewReaderWarnsOfTagsThatALimitedOperatorCouldSet(t *testing.T) {
 	apply("early", false)
 	n.CreateUser(t, "ops", "--role", "operator", "--devices", "tags.site = 'a'")
 	apply("site", false)
-	apply("line", true)
 	apply("line", false)
 	n.Must(t, "user", "update", "ops", "--writable-tags", "note")
 	apply("floor", false)
 	apply("note", true)
+	apply("note", false)
 	n.Must(t, "user", "update", "ops", "--clear-writable-tags")
-	apply("room", true)
+	apply("room", false)
 	if code, _, stderr := n.Run(t, "", "alarm", "apply", "r", "--when", "t > 1", "--devices", " "); code != cli.ExitUsage {
 		t.Errorf("an empty limit: code %d, %s", code, stderr)
 	}

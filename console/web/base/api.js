@@ -35,7 +35,7 @@ export class Failure extends Error {
  * @type {Shared<{ words: string, until: number } | null>} */
 export const trouble = new Shared(/** @type {{ words: string, until: number } | null} */ (null));
 
-/** The node's warnings about the last change: it reads a tag which limited operators could have set, or it took away an input. */
+/** The node's warnings about the last change: it reads a tag which limited operators can change, or it took away an input. */
 export const tagWarnings = new Shared(/** @type {string[]} */ ([]));
 
 /** The frame puts in how the user signs in; it is asked once for all calls that wait. `sso` says whether the last 401 offered single sign-on. */
