@@ -2,7 +2,6 @@ package hub
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"net"
 	"os"
@@ -138,11 +137,7 @@ func serveOnce(ctx context.Context, o Options) (err error) {
 		ports.All = append(ports.All, metrics)
 	}
 	ports.Balancers.Logger = logger
-	for _, m := range ports.Missing {
-		protocol := map[string]string{"https": "HTTPS", "amqps": "AMQP"}[m.Name]
-		logger.Warn(fmt.Sprintf("the %s listener is off, so %s; set --listeners.%s= to turn it off without this warning", protocol, m.Impact(), m.Name), "err", m.Err)
-	}
-	ports.Devices.Files.Warn(logger)
+	ports.LogLimitations(ctx, logger, cfg)
 
 	env.Listeners = ports
 	info := newRunInfo(o.Version, cfg, data, env.Identity, ports)

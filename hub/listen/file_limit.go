@@ -3,7 +3,6 @@ package listen
 import (
 	"errors"
 	"fmt"
-	"log/slog"
 	"net"
 	"os"
 	"runtime"
@@ -42,14 +41,6 @@ func (f *fileLimit) beside() uint64 {
 }
 
 func (f *fileLimit) short() bool { return f.most > 0 && f.most < f.need() }
-
-// Warn logs what the process can't hold.
-func (f *fileLimit) Warn(logger *slog.Logger) {
-	if f.short() {
-		logger.Warn("the open file limit is too low for limits.connections; devices beyond the limit cannot connect",
-			"files", f.most, "needed", f.need(), "limits.connections", f.Connections, "next", f.remedy())
-	}
-}
 
 // note gives an error of a listener that comes from the limit its remedy, and
 // remembers it for component.

@@ -1,10 +1,13 @@
 package listen
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/hub/config"
 )
 
 // MissingListener is an optional listener that the node could not open and runs without.
@@ -33,6 +36,29 @@ func (m *MissingListener) Component() api.Component {
 		c.Next = fmt.Sprintf("if you need it, allow the port (see docs/operate/install.md) or set --listeners.%s", m.Name)
 	}
 	return c
+}
+
+// LogLimitations logs the listeners that are missing, and the connections for which the process has no files.
+// They are warnings only if the configuration shows that somebody counts on them.
+func (b *Listeners) LogLimitations(ctx context.Context, logger *slog.Logger, c *config.Config) {
+	for _, m := range b.Missing {
+		protocol := map[string]string{"https": "HTTPS", "amqps": "AMQP"}[m.Name]
+		text := fmt.Sprintf("the %s listener is off, so %s; if none needs it, set --listeners.%s=", protocol, m.Impact(), m.Name)
+		logger.Log(ctx, warnIf(!c.LoopbackOnly()), text, "err", m.Err)
+	}
+
+	if f := &b.Devices.Files; f.short() {
+		isChosen, leavesNoRoom := c.Origin["limits.connections"] != "", f.most <= f.beside()
+		logger.Log(ctx, warnIf(isChosen || leavesNoRoom), "the open file limit is too low for limits.connections; devices beyond the limit cannot connect",
+			"files", f.most, "needed", f.need(), "limits.connections", f.Connections, "next", f.remedy())
+	}
+}
+
+func warnIf(matters bool) slog.Level {
+	if matters {
+		return slog.LevelWarn
+	}
+	return slog.LevelInfo
 }
 
 // portDeniedError means that the operating system does not let this user listen on a port.
