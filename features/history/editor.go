@@ -139,6 +139,23 @@ func (e editor) Undo(ctx context.Context, id, what string, by device.Audit) (int
 	})
 }
 
+// CorrectionsOf implements [editapi.Editor].
+func (e editor) CorrectionsOf(ctx context.Context, im *history.Import) (ids []string, err error) {
+	set, err := e.corrections.Load(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	partition := history.ImportPartition(im.Number, im.Raw)
+	err = set.Each(func(_ string, c *corrections.Correction) {
+		if slices.ContainsFunc(c.Runs, func(r corrections.Run) bool { return r.Partition == partition }) {
+			ids = append(ids, c.ID)
+		}
+	})
+	slices.Sort(ids)
+	return ids, err
+}
+
 func (e editor) audited(ctx context.Context, action, what string, by device.Audit, edit func() (int64, error)) (int64, error) {
 	shared := e.p.Actors.SharedSettings()
 	change := device.SettingChange{Setting: "history-import", Action: action, Object: what, Audit: by}

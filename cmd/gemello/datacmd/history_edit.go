@@ -123,9 +123,7 @@ func newUndoImportCmd(a *cli.App) *cobra.Command {
 			if f.JSON {
 				return f.PrintJSON(out)
 			}
-			for _, w := range out.Warnings {
-				fmt.Fprintln(f.App.Stderr, "warning:", w)
-			}
+			a.Warn(out.Warnings...)
 			fmt.Fprintf(a.Stdout, "removed %s of import %s\n", plural.Count(out.Removed, "reading"), args[0])
 			return nil
 		})

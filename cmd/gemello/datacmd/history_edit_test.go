@@ -128,14 +128,15 @@ drivers:
 	run("ts,other\n1706781600,5\n", "--dry-run", "no column fills a field")
 	run(file+"2024-02-01 05:00,999\n", "--raw --dry-run", `"temperature":25`, "1 problem with temperature (outOfRange)", "1 of 2 rows filled no field")
 	run(file, "", "would convert temperature", "expire")
-	_, id, _ := strings.Cut(run(file, "--raw", "imported 1 reading", "!warning"), "imports undo ")
+	_, id, _ := strings.Cut(run(file, "--raw", "imported 1 reading", "!warning", "!limited users"), "imports undo ")
 	id, _, _ = strings.Cut(id, "\n")
 	query := []string{"sql", "SELECT temperature AS t, DATEPART(hour, $time) AS h FROM devices", "--from", "start", "--format", "jsonl"}
 	if got := n.Must(t, query...); strings.Replace(got, ".0", "", 1) != `{"t":25,"h":10}`+"\n" {
 		t.Errorf("the readings are %s", got)
 	}
 	n.Prints(t, cli.ExitDone, id, "history", "imports")
-	n.Prints(t, cli.ExitDone, "removed 1 reading", "history", "imports", "undo", id)
+	n.Must(t, "history", "correct", "d", "--at", "2024-02-01T10:00Z", "temperature=26", "--reason", "typo")
+	n.Expect(t, cli.ExitDone, "", "history imports undo "+id, "removed 1 reading", "the removed readings had 1 correction")
 	n.Prints(t, cli.ExitFailed, "no import has the ID", "history", "imports", "undo", id)
 	if got := n.Must(t, query...); got != "" {
 		t.Errorf("after the undo, the readings are %s", got)

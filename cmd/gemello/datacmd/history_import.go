@@ -195,7 +195,7 @@ func printImport(f *cli.AdminFlags, r *editapi.FileImported, dryRun bool) error 
 	if im := r.Import; im != nil {
 		fmt.Fprintf(f.App.Stdout, "the readings expire on %s (history.keep); to remove them now, run: gemello history imports undo %s\n", im.Expires.Format(time.DateOnly), im.ID)
 	}
-	if r.OlderThanDevice > 0 && (dryRun || r.Import != nil) {
+	if r.OlderThanDevice > 0 && dryRun {
 		fmt.Fprintf(f.App.Stdout, "limited users who see a device will also see its readings that are older than the device (%d in the file)\n", r.OlderThanDevice)
 	}
 	return nil

@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/features/history/rowfile"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/duration"
+	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/history"
@@ -31,6 +32,8 @@ type Editor interface {
 	Sender(ctx context.Context, ref device.Ref) (Sender, error)
 	// SetKeep changes how long the history keeps the messages of devices.
 	SetKeep(ctx context.Context, keep time.Duration, by device.Audit) error
+	// CorrectionsOf returns the IDs of the voids and corrections that have chosen readings of an import.
+	CorrectionsOf(ctx context.Context, im *history.Import) (ids []string, err error)
 	// Delete hides the past and deletes the latest values of a device.
 	Delete(ctx context.Context, deviceID string, by device.Audit) (Deleted, error)
 }
@@ -221,6 +224,12 @@ func (h *handler) undo(ctx context.Context, c *rest.Call) error {
 	}
 	ctx, cancel := h.Endless(c)
 	defer cancel()
+
+	corrections, err := h.Editor.CorrectionsOf(ctx, im)
+	if err != nil {
+		return err
+	}
+
 	var out Undone
 	out.Removed, err = h.Editor.Undo(ctx, im.ID, fmt.Sprintf("history/imports/%s (%q)", im.ID, im.Name), c.Audit)
 	if err != nil {
@@ -228,6 +237,10 @@ func (h *handler) undo(ctx context.Context, c *rest.Call) error {
 	}
 	if im.Shared {
 		out.Warnings = append(out.Warnings, "a later import had some of the removed readings too, and skipped them; if you want them back, repeat that import")
+	}
+	if len(corrections) > 0 {
+		out.Warnings = append(out.Warnings, fmt.Sprintf("the removed readings had %s, such as %s; if you import those readings again, "+
+			"repeat what gemello history corrections lists for them", plural.Count(len(corrections), "correction"), corrections[0]))
 	}
 	return c.Reply(http.StatusOK, rest.Marshal(out))
 }
