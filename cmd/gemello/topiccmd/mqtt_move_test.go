@@ -122,7 +122,11 @@ func TestTheHubTakesMosquittosPlace(t *testing.T) {
 	for id, want := range map[string]string{"plug": `"LWT":"Offline"`, "gen1": `"n":1`, "gen2": `"n":2`, "zigbee-hall": `"n":3`} {
 		cmdtest.Poll(t, "the history of "+id, func() bool { return strings.Contains(n.Must(t, "history", id, "--from", "start", "--json"), want) })
 	}
-	n.Expect(t, cli.ExitDone, "", "mqtt sensors list", "!warning")
+
+	n.Must(t, "device", "create", "nas")
+	others.Send(rawmqtt.Publish{Flags: rawmqtt.QoS1, ID: 1, Topic: "nas/online", Body: "true"}.Encode(rawmqtt.V311))
+	others.Acked(1)
+	n.Expect(t, cli.ExitDone, "", "mqtt sensors list", "!warning", "as shelly")
 }
 
 func TestLoginsAreManagedWithoutShowingAPassword(t *testing.T) {

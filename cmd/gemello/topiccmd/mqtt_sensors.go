@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -96,12 +97,28 @@ func listSensorRules(f *cli.AdminFlags, _ []string) error {
 	return f.CallAndPrint(call, func() error {
 		w := cli.NewTable(f.App.Stdout)
 		w.Printf("RULE\tGATEWAY\tTEMPLATE\tSENSORS\tCREATED\n")
-		for _, r := range report.Rules {
-			w.Printf("%s\t%s\t%s\t%d\t%d of %d\n", r.Name, r.Via, r.Template, r.Sensors, r.Created, r.Create)
-			f.App.Warn(r.Problems...)
+
+		var problems []string
+		for i, r := range report.Rules {
+			w.Printf("%s\t%s\t%s\t%s\t%d of %d\n", r.Name, r.Via, r.Template, describeSensors(&r, report.Rules[:i]), r.Created, r.Create)
+			problems = append(problems, r.Problems...)
 		}
+
+		defer f.App.Warn(problems...) // below the list
 		return w.Flush()
 	})
+}
+
+// describeSensors returns the number of a rule's sensors. Rules with the same gateway and prefix share their
+// sensors, so only the first of those rules counts them.
+func describeSensors(r *store.Status, earlier []store.Status) string {
+	for i := range earlier {
+		other := &earlier[i]
+		if r.Sensors > 0 && other.Sensors == r.Sensors && other.Via == r.Via && other.Prefix == r.Prefix {
+			return "as " + other.Name
+		}
+	}
+	return strconv.Itoa(r.Sensors)
 }
 
 func showSensorRule(f *cli.AdminFlags, args []string) error {

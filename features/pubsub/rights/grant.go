@@ -2,6 +2,7 @@ package rights
 
 import (
 	"net/netip"
+	"strings"
 	"sync/atomic"
 
 	"github.com/gemello/gemello/device/group"
@@ -58,9 +59,15 @@ func (g *grant) MayRead(m *bus.Message) bool {
 
 // Subscribed implements router.Grant.
 func (g *grant) Subscribed(filter string) {
-	if !g.rights.Load().ReadsAny(filter) {
+	if !g.rights.Load().ReadsAny(filter) && !isTasmotaFallback(filter) {
 		g.refuse(rules.Subscribe, filter)
 	}
+}
+
+// isTasmotaFallback reports whether a filter is cmnd/CLIENT_fb/#. Tasmota always subscribes to that spare
+// topic, and works without it.
+func isTasmotaFallback(filter string) bool {
+	return strings.HasPrefix(filter, "cmnd/") && strings.HasSuffix(filter, "_fb/#") && strings.Count(filter, "/") == 2
 }
 
 // Disabled implements router.Grant.

@@ -177,3 +177,14 @@ func TestTheNumberOfRulesIsLimited(t *testing.T) {
 		t.Errorf("another rule: %v; a known rule: %v", other, same)
 	}
 }
+
+func TestTasmotasFallbackTopicIsNoRefusal(t *testing.T) {
+	r := NewRig(t)
+	r.CreateDevice("plug")
+	g := r.connect(bus.Device, "plug", "", nil)
+
+	g.Subscribed("cmnd/DVES_1A2B3C_fb/#")
+	if len(r.refused) != 0 {
+		t.Errorf("the refusals are %+v", r.refused)
+	}
+}

@@ -168,9 +168,6 @@ func (o Options) leftovers(ctx context.Context, r *store.Rule) (warnings []strin
 	if len(gateway.Identity.Scopes()) > 0 || gateway.Identity.IoTEdge {
 		warnings = append(warnings, "the rule does not apply to messages that come through an edge gateway; connect "+r.Via+" to the hub itself")
 	}
-	if (i < 0 || rules[i].Template != r.Template) && !gateway.Presence.Updated.IsZero() {
-		warnings = append(warnings, "the messages that are already stored for "+r.Via+" stay its own, and no sensor clears their alarms; if the gateway has such alarms, run 'gemello alarm clear'")
-	}
 	if i < 0 || len(sensors) == 0 {
 		return warnings
 	}

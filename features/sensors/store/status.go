@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -177,8 +178,13 @@ func (s *Store) problemsOf(ctx context.Context, r *rule, counts map[string]Count
 			others.Names = append(others.Names, name)
 		}
 	}
-	explain(others, true, "is not assigned the device that has the sensor's ID; run 'gemello mqtt sensors assign', or change --prefix")
+
+	// The clients of a shared login publish all kinds of things, and a topic that begins with the name could be anybody's.
+	isStray := IsLogin(r.Via) && strings.HasPrefix(r.Template, "{") && others.Messages == 1
+	explain(others, !isStray, "is not assigned the device that has the sensor's ID; run 'gemello mqtt sensors assign', add --ignore, or change --prefix")
 	explain(counts[missing], true, "could not create the device: "+counts[missing].Error)
-	explain(counts[unnamed], r.sensors.len() == 0, "finds no sensor: "+counts[unnamed].Error)
+
+	// Without --name-from, only a stray topic can lack a name.
+	explain(counts[unnamed], r.sensors.len() == 0 && len(r.NameFrom) > 0, "finds no sensor: "+counts[unnamed].Error)
 	return problems
 }

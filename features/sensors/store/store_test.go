@@ -305,3 +305,13 @@ func (r *rig) assign(t *testing.T, rule, name, deviceID string) {
 	_, err := r.Assign(t.Context(), rule, name, deviceID, hubtest.Audit)
 	r.must(err)
 }
+
+func TestAStrayTopicIsNoProblem(t *testing.T) {
+	t.Parallel()
+	r := start(t, zigbee(9))
+	r.want("gw", "gw", "z/"+strings.Repeat("n", mapping.MaxName+1))
+
+	if c := r.wantProblem("").Outcomes[unnamed]; c.Messages != 1 {
+		t.Errorf("the count is %+v", c)
+	}
+}
