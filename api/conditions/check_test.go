@@ -47,6 +47,7 @@ func TestWarnings(t *testing.T) {
 		{Target, "NOT IS_DEFINED(tags.Site)"}:                       {"no twin has the field tags.Site"},
 		{Target, "FROM devices.modules"}:                            {"matches no module"},
 		{Confirm, "properties.reported.fw = 3"}:                     nil,
+		{Confirm, "properties.reported.comesLater = 3"}:             nil,
 		{Confirm, "fw = 3"}:                                         {"did you mean properties.reported.fw?"},
 		{Deployment, "tags.site = 'a'"}:                             {"matches no edge gateway"},
 		{Query, "SELECT * FROM devices.modules"}:                    nil,

@@ -33,6 +33,8 @@ func (c *inspection) checkTwins(ctx context.Context, q *query.Query, kind string
 		}
 		switch {
 		case c.search(ctx, q.From, nil, defined(u.String())) != absent:
+		case kind == Confirm && u.Field() != query.FieldNone && c.elsewhere(ctx, q.From, u) == "":
+			// The update may bring the field.
 		case u.Field() == query.FieldLatest:
 			warnings = append(warnings, fmt.Sprintf("no %s has the value %s; check its spelling and case, and that latest_values is not off", noun, u))
 		default:
@@ -57,16 +59,24 @@ func sortedBy(q *query.Query) (uses []query.Use) {
 	return uses
 }
 
-// advice says what to do about a field that no twin has. The usual mistake is a missing or wrong section.
-func (c *inspection) advice(ctx context.Context, from query.Collection, u query.Use) string {
+// elsewhere returns the path under which a twin has a field's name in another section, or "".
+func (c *inspection) elsewhere(ctx context.Context, from query.Collection, u query.Use) string {
 	name := u.String()
 	for _, prefix := range []string{"tags.", "properties.", "reported.", "desired."} {
 		name = strings.TrimPrefix(name, prefix)
 	}
 	for _, section := range []string{"tags.", "properties.reported.", "properties.desired.", "latest."} {
 		if path := section + name; path != u.String() && c.search(ctx, from, nil, defined(path)) == present {
-			return "did you mean " + path + "?"
+			return path
 		}
+	}
+	return ""
+}
+
+// advice says what to do about a field that no twin has. The usual mistake is a missing or wrong section.
+func (c *inspection) advice(ctx context.Context, from query.Collection, u query.Use) string {
+	if path := c.elsewhere(ctx, from, u); path != "" {
+		return "did you mean " + path + "?"
 	}
 	if u.Field() == query.FieldNone {
 		return "your own twin fields start with tags, properties.reported or properties.desired, and the fields of telemetry with latest"
