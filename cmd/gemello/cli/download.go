@@ -66,7 +66,7 @@ func (f *AdminFlags) Save(ctx context.Context, c *AdminClient, d *Download) erro
 	switch stdout, terminal := f.App.dataOutput(); {
 	case d.Output != "-":
 		err = datadir.WriteNewFile(CommandName(f.Cmd), d.Output, fill)
-	case terminal:
+	case terminal && d.Format != FormatTable: // a table escapes its cells, and needs the width of the window
 		err = fill(printableLines(stdout, d.Format))
 	default:
 		err = fill(stdout)
@@ -78,7 +78,7 @@ func (f *AdminFlags) Save(ctx context.Context, c *AdminClient, d *Download) erro
 		d.Report(status.Summary)
 	}
 	for _, w := range status.Warnings {
-		fmt.Fprintf(f.App.Stderr, "gemello: warning: %s\n", printable.Text(w.Message))
+		PrintWrapped(f.App.Stderr, "gemello: warning: %s\n", printable.Text(w.Message))
 	}
 	switch {
 	case d.Output == "-":

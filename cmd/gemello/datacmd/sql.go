@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"net/http"
 	"path/filepath"
 	"slices"
@@ -142,7 +141,7 @@ func printRange(a *cli.App, summary []byte) {
 	if r.SoFar != nil {
 		to += ", and open windows so far"
 	}
-	fmt.Fprintf(a.Stderr, "range: %s from %s to %s\n", what, from, to)
+	cli.PrintWrapped(a.Stderr, "range: %s from %s to %s\n", what, from, to)
 }
 
 // sqlFormat returns the format of a query's result. With --output, --json applies to the line that
