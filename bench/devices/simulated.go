@@ -174,7 +174,7 @@ func (d *simulated) nextReadings(now time.Time) [][]byte {
 	d.seq++
 	reading := d.sky.appendReading(make([]byte, 0, 128), d.id, d.seq, now)
 	// A reading that was delayed across the start or end of a leak would raise its alarm twice.
-	nearLeak := d.sky.leak.covers(d.seq-1) || d.sky.leak.covers(d.seq+longDelay)
+	nearLeak := d.sky.leak.covers(d.seq-1) || d.sky.leak.covers(d.seq+1)
 	if d.delay == nil || nearLeak && d.delay.held == nil {
 		return [][]byte{reading}
 	}

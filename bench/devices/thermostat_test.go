@@ -19,11 +19,11 @@ func TestDelayedReadingsAreOvertakenButNeverLost(t *testing.T) {
 			sent++
 		}
 	}
-	if sent != newest+1 || len(overtakenBy) != 3 {
+	if sent != newest+1 || len(overtakenBy) != 2 {
 		t.Errorf("%d of %d readings were sent; delays: %v", sent, newest+1, overtakenBy)
 	}
-	if short, long := overtakenBy[shortDelay], overtakenBy[longDelay]; short < 300 || short > 500 || long < 10 || long > 40 {
-		t.Errorf("%d short and %d long delays in %d readings", short, long, readings)
+	if delayed := overtakenBy[1]; delayed < 300 || delayed > 500 {
+		t.Errorf("%d delays in %d readings", delayed, readings)
 	}
 }
 

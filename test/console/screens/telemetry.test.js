@@ -3,6 +3,7 @@
 import { deepEqual, equal, match, ok } from 'node:assert/strict';
 import { accessible, call, go, stranger, test, visit } from '../console.js';
 import { eventually, mock, until } from '../mock.js';
+import { send } from '../states.js';
 
 /** @typedef {import('playwright-core').Page} Page */
 const rows = '.rows .body [role=row]';
@@ -59,7 +60,7 @@ test('a record shows its value, its headers and its way, and has an address', as
     await page.locator(rows).nth(6).waitFor();
     await page.keyboard.press('Space');
     await page.locator('.found', { hasText: 'Paused' }).waitFor();
-    await page.locator(rows).filter({ hasNot: page.locator('.late') }).first().click(); // the demo sends some late records
+    await page.locator(rows).filter({ hasNot: page.locator('.late') }).first().click(); // the demo delays some records
     const way = page.locator('.went');
     await way.getByText('route warm').waitFor();
     await way.getByText(/The record belongs to 12 windows\. Show the open window/).first().waitFor();
@@ -204,7 +205,11 @@ test('the start time is typed and shown in the browser’s time zone', async () 
   await until(() => query(page).get('at') === '2026-01-02T16:00:01Z', 'the time in the address');
 });
 
-test('a late record of the demo is reported as late, although its query wraps the time in COALESCE', async () => {
+test('a late record is reported as late, although the demo’s query wraps the time in COALESCE', async (t) => {
+  await call('PUT', 'devices/straggler', {});
+  t.after(() => call('DELETE', 'devices/straggler'));
+  equal(await send('straggler', { time: new Date(Date.now() - 90_000).toISOString(), temperature: 21.5 }), 204);
+
   const late = await until(async () => (await call('GET', 'topics')).topics.find((/** @type {any} */ t) => t.topic === 'gemello.late' && t.records > 0), 'a late record');
   const page = await visit(`#/topics/${late.topic}`);
   await page.locator(rows).first().dispatchEvent('pointerdown');
