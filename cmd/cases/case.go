@@ -38,6 +38,8 @@ type Case struct {
 	// Refused is how many records the query is expected to refuse. nil: the case does not say,
 	// and can't run if a record is unreadable.
 	Refused *int
+	// BadInput says that some records are late or unfit on purpose, so only a failure shows the remarks about them.
+	BadInput bool
 	// RunOnly says that the case compares no output on purpose.
 	RunOnly bool
 

@@ -81,7 +81,7 @@ func settings() []string {
 	return names
 }
 
-var caseKeys = []string{"name", "query", "inputs", "schemas", "twins", "state", "expect", "expect_state", "ordered", "ignore", "partitions", "arrival_by", "device", "properties", "refused", "rules", "rule", "from", "until", "cases"}
+var caseKeys = []string{"name", "query", "inputs", "schemas", "twins", "state", "expect", "expect_state", "ordered", "ignore", "partitions", "arrival_by", "device", "properties", "refused", "bad_input", "rules", "rule", "from", "until", "cases"}
 
 // read adds the cases of a mapping to the list. They begin as a copy of base.
 func (r *reader) read(n *yaml.Node, base *Case, depth int) error {
@@ -145,6 +145,8 @@ func (r *reader) read(n *yaml.Node, base *Case, depth int) error {
 					err = r.wrong(v, key, text, "the number of records that the query should reject")
 				}
 			}
+		case "bad_input":
+			c.BadInput, err = r.boolean(key, v)
 		case "arrival_by":
 			every.arrivalBy, err = r.text(key, v)
 		case "device":

@@ -14,6 +14,7 @@ import os
 import queue
 import sys
 import uuid
+from datetime import datetime, timezone
 from pathlib import Path
 
 from azure.iot.device import IoTHubDeviceClient, Message
@@ -59,7 +60,8 @@ def main() -> None:
     )
     try:
         client.connect()
-        print("answer:", ask(client, {"question": "dewPoint", **vars(args)}))
+        now = datetime.now(timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
+        print("answer:", ask(client, {"question": "dewPoint", "time": now, **vars(args)}))
     except queue.Empty:
         sys.exit("no answer arrived; check `gemello sink show answers`")
     finally:

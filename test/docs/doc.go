@@ -14,6 +14,8 @@
 // RFC 3339 time matches any other. "…" matches any text within a line, and a line that is only
 // "…" matches any number of lines.
 //
+// A page of the manual fails if a foreground block prints a warning that the page does not show.
+//
 // An HTML comment, which readers don't see, changes the block on the next line:
 //
 //	<!-- test: skip REASON -->   the block does not run
@@ -27,8 +29,11 @@
 //	<!-- test: save FILE -->     the block, in any language, is written to FILE
 //	<!-- test: from PATH -->     the block must be an excerpt of this file of the repository
 //
-// Two comments stand alone, for steps that a page describes in prose:
+// These comments stand alone:
 //
 //	<!-- test: hub FLAGS -->     runs gemello serve FLAGS until the page ends
 //	<!-- test: stop -->          stops the hub that runs on ./data
+//	<!-- test: warns TEXT -->    any block may print a warning that contains TEXT
+//	<!-- test: quiet -->         the hub on ./data must have no problem now, and no background
+//	                             block of the page may log a warning
 package main

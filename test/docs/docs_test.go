@@ -112,10 +112,14 @@ func TestAPageFailsWhenItDoesNotWorkAsPrinted(t *testing.T) {
 		"<!-- test: background -->\n~~~sh\necho down\n~~~\n~~~text\nup\n~~~\n~~~sh\ntrue\n~~~":                    "p.md:2: the block ended without the expected output",
 		"<!-- test: eventually -->\n~~~sh\necho x >>n; test $(wc -l <n) -gt 1; cat n\n~~~\n~~~text\nx\nx\nx\n~~~": "",
 		"~~~sh\necho 2\n~~~\n~~~text\n1\n~~~":                                                                     "p.md:1: the output differs",
-		"~~~sh\nfalse\ntrue\n~~~":                                                                                 "p.md:1: a command failed",
-		"~~~sh\nfalse | cat\n~~~":                                                                                 "p.md:1: a command failed",
-		"<!-- test: exit 1 -->\n~~~sh\ntrue\n~~~":                                                                 "p.md:2: the exit code is 0, expected 1",
-		"<!-- test: skip why -->\n~~~sh\ntrue\n~~~":                                                               "p.md: the page has no sh block",
+		"~~~sh\necho 'x: warning: late'\n~~~":                                                                     "p.md:1: the page does not show this warning: x: warning: late",
+		"~~~sh\necho 'warning: late'\n~~~\n~~~text\n…\n~~~":                                                       "p.md:1: the page does not show this warning",
+		"~~~sh\necho 'warning: late'\n~~~\n~~~text\nwarning: …\n~~~":                                              "",
+		"<!-- test: warns late -->\n~~~sh\necho 'x: warning: too late'\n~~~":                                      "",
+		"~~~sh\nfalse\ntrue\n~~~":                   "p.md:1: a command failed",
+		"~~~sh\nfalse | cat\n~~~":                   "p.md:1: a command failed",
+		"<!-- test: exit 1 -->\n~~~sh\ntrue\n~~~":   "p.md:2: the exit code is 0, expected 1",
+		"<!-- test: skip why -->\n~~~sh\ntrue\n~~~": "p.md: the page has no sh block",
 	} {
 		steps, err := parse(fences(text))
 		if err != nil {

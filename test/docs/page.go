@@ -19,12 +19,17 @@ const (
 	save       action = "save"
 	excerpt    action = "from"
 	skip       action = "skip"
+	warns      action = "warns"
 )
 
 // stopHub stops the page's own hub, which has its process id in the page's data directory.
 const stopHub = `hub=$(sed -n 's/.*"pid": *\([0-9]*\).*/\1/p' data/run.json)
 kill "$hub"
 while kill -0 "$hub"; do sleep 0.1; done
+`
+
+// askForProblems prints nothing unless the page's own hub has a problem.
+const askForProblems = `gemello problems --data data --json | jq -c '.problems[]' | sed 's/^/warning: /'
 `
 
 // step is one block of a page.
@@ -37,6 +42,8 @@ type step struct {
 	output string // the expected output; empty if the page shows none
 	// eventually repeats the block until it succeeds with the expected output.
 	eventually bool
+	// quiet extends the check for warnings to the logs of the page's background steps.
+	quiet bool
 }
 
 type page struct {
@@ -157,6 +164,12 @@ func parseComment(comment string) (step, error) {
 			return step{}, fmt.Errorf("exit needs a number, not %q", argument)
 		}
 		return step{action: foreground, exit: code}, nil
+	case a == warns && argument == "":
+		return step{}, errors.New("warns needs the text of the warning")
+	case a == warns:
+		return step{action: a, text: argument}, nil
+	case word == "quiet":
+		return step{action: foreground, text: askForProblems, quiet: true}, nil
 	case word == "stop":
 		return step{action: foreground, text: stopHub}, nil
 	case word == "hub":

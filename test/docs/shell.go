@@ -28,7 +28,7 @@ type shell struct {
 	stdin   io.WriteCloser
 	stdout  *bufio.Scanner
 	stop    context.CancelFunc
-	steps   int
+	steps   []step // that have started; the files of the first are named 1
 }
 
 // startShell starts bash in dir. If wrapper is not empty, it is the command that starts bash.
@@ -86,8 +86,8 @@ func (s *shell) run(ctx context.Context, st step) error {
 	if st.action == save {
 		return os.WriteFile(filepath.Join(s.cmd.Dir, st.file), []byte(st.text), 0o644)
 	}
-	s.steps++
-	name := strconv.Itoa(s.steps)
+	s.steps = append(s.steps, st)
+	name := strconv.Itoa(len(s.steps))
 	if err := os.WriteFile(filepath.Join(s.scratch, name+".sh"), []byte(st.text), 0o644); err != nil {
 		return err
 	}
@@ -114,6 +114,32 @@ func (s *shell) run(ctx context.Context, st step) error {
 			err, st.text, strings.TrimSpace(st.output), output())
 	}
 	return nil
+}
+
+// checkWarnings returns an error for each warning that a step has printed so far, and that the page neither
+// shows nor declares.
+func (s *shell) checkWarnings(p page) (err error) {
+	var declared string
+	readsLogs := false
+	for _, st := range p.steps {
+		if st.action == warns {
+			declared += wildcard + "warning: " + wildcard + st.text + wildcard + "\n"
+		}
+		readsLogs = readsLogs || st.quiet
+	}
+
+	for i, st := range s.steps {
+		if st.action == background && !readsLogs { // a node rightly warns when a page stops its peer
+			continue
+		}
+
+		output, readErr := os.ReadFile(filepath.Join(s.scratch, strconv.Itoa(i+1)+".out"))
+		err = errors.Join(err, readErr)
+		for _, line := range hiddenWarnings(declared+st.output, string(output)) {
+			err = errors.Join(err, fmt.Errorf("%s:%d: the page does not show this warning: %s", p.path, st.line, line))
+		}
+	}
+	return err
 }
 
 func (s *shell) runInForeground(source string, exit int) error {

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 )
 
 // workspace is a temporary directory. Its subdirectory "shared" has the binary, a copy of the
@@ -84,7 +85,11 @@ func (w workspace) run(ctx context.Context, wrapper []string, p page) error {
 			}
 		}
 	}
-	return nil
+
+	if strings.HasPrefix(p.path, "test/") { // no user reads those pages, and they provoke faults
+		return nil
+	}
+	return sh.checkWarnings(p)
 }
 
 // withoutPackages hides node_modules, which a fresh clone does not have.

@@ -14,9 +14,7 @@ import (
 
 func TestExampleQueriesPassTheirTests(t *testing.T) {
 	code, stdout, stderr := cmdtest.Shell{}.Run(t, "pipeline", "test", "../../../examples/queries/tests")
-	// Two of the cases send a late record on purpose.
-	onlyLate := strings.Count(stderr, "\n") == 2 && strings.Count(stderr, "warning: 1 record arrived late") == 2
-	if code != 0 || !strings.Contains(stdout, "3 of 3") || !onlyLate {
+	if code != 0 || !strings.Contains(stdout, "3 of 3") || stderr != "" {
 		t.Errorf("exit code %d\n%s%s", code, stdout, stderr)
 	}
 }

@@ -1,4 +1,5 @@
 name: a door stays open, the room warms up, and its probe falls silent
+bad_input: true # the probe fails once
 twins:
   - {deviceId: probe-1, tags: {kind: probe, site: north}}
   - {deviceId: door-1, tags: {kind: door, site: north}}

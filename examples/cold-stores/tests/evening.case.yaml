@@ -1,5 +1,6 @@
 # probe-1 repeats one reading and fails once. probe-2 sends Fahrenheit.
 name: an evening at two sites
+bad_input: true
 twins:
   - {deviceId: probe-1, tags: {kind: probe, site: north}}
   - {deviceId: probe-2, tags: {kind: probe, site: south}}

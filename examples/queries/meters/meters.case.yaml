@@ -2,6 +2,7 @@
 # reading twice, and restarts its counter after midnight.
 inputs:
   devices: {file: readings.csv, arrival_by: uploaded}
+bad_input: true
 delay: 10s
 repair: 14d
 cases:

@@ -1,4 +1,5 @@
 name: late uploads, a repeated message and a move give the right bills
+bad_input: true
 twins:
   - {deviceId: meter-00, tags: {district: north}}
   - {deviceId: meter-03, tags: {district: south}}
