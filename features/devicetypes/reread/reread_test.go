@@ -139,3 +139,12 @@ func TestAFailureReplacesAReadingWithoutFields(t *testing.T) {
 	r.reread(`{}`, `"counts":{"changed":1,"keptFailed":1}`)
 	r.want(r.column("t"), "[1]")
 }
+
+func TestAMessageFromBeforeATwinChangeIsNoFailureOfTheDriver(t *testing.T) {
+	r := newRig(t)
+	r.send("a", `of an older firmware`)
+	r.tag(0, `{"gain":10}`)
+	r.apply(number, "{select: {t: t * $twin.tags.gain}}")
+
+	r.reread(`{"dryRun":true}`, `"counts":{"keptTwin":1}`)
+}
