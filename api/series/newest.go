@@ -17,6 +17,8 @@ type Row struct {
 	Partition int32           `json:"partition"`
 	Offset    int64           `json:"offset"`
 	Values    json.RawMessage `json:"values"`
+	// Period has the start and the end of the row's window in milliseconds since 1970. It is zero for other records.
+	Period [2]int64 `json:"period,omitzero"`
 	// Shortened is set if long values were cut, or if members were left out.
 	Shortened bool `json:"shortened,omitempty"`
 }

@@ -132,7 +132,11 @@ func (r *Reducer) Add(record *Record) {
 	t, group := at.UnixMilli(), r.groupOf(members)
 	if len(r.q.Groups) == 0 || r.lines[string(group)] != nil {
 		r.result.Selected++
-		r.newest.add(Row{Time: t, Partition: record.Partition, Offset: record.Offset}, members, r.q.Rows)
+		row := Row{Time: t, Partition: record.Partition, Offset: record.Offset}
+		if label := &record.Version.Label; record.Version.Labeled {
+			row.Period = [2]int64{label.Start.Millis(), label.End.Millis()}
+		}
+		r.newest.add(row, members, r.q.Rows)
 	}
 	if v, ok := r.valueOf(members); ok {
 		r.addValue(group, Point{First: t, Last: t, Summary: Summary{Count: 1, Min: v, Max: v, Sum: v}})

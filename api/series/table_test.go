@@ -78,3 +78,15 @@ func TestARangeHasTheDaysThatEndInIt(t *testing.T) {
 		}
 	}
 }
+
+func TestARowHasThePeriodOfItsWindow(t *testing.T) {
+	r := NewReducer(Query{Points: 10, Rows: 2})
+	day := newest.Record{Labeled: true, Label: rowid.Label{Start: windows.Day, End: 2 * windows.Day}}
+	r.Add(&Record{Timestamp: time.UnixMilli(1), Value: []byte(`{}`), Version: day})
+	r.Add(&Record{Timestamp: time.UnixMilli(1), Value: []byte(`{}`), Offset: 1})
+
+	rows := r.newest.sorted()
+	if len(rows) != 2 || rows[0].Period != [2]int64{86_400_000, 172_800_000} || rows[1].Period != [2]int64{} {
+		t.Errorf("the rows are %+v", rows)
+	}
+}

@@ -4007,6 +4007,8 @@ export interface components {
             offset: number;
             /** @description The columns of the row. A number that a double cannot hold is a string. */
             values: JSONObject;
+            /** @description For the row of a window: its start and its end, in milliseconds since 1970. */
+            period?: number[];
             /** @description True if long values were cut, or if columns were left out. */
             shortened?: boolean;
         };

@@ -41,28 +41,21 @@ const dateTime = (/** @type {number | string} */ t) =>
     .replace('T', ' ')
     .replace(/\.000$/, '');
 
-/**
- * Returns the period that starts at a time of a row, if another time of the row is whole days later.
- * @param {Row} row @param {string} name @param {Column[]} columns
- */
-function periodFrom(row, name, columns) {
-  const timeIn = (/** @type {string} */ column) => ms(String(valueOf(row, column)));
-  const times = columns.filter((c) => c.type === 'timestamptz').map((c) => timeIn(c.name));
-  return [row.time, ...times].map((end) => [timeIn(name), end]).find(hasWholeDays);
-}
+/** Reports whether a column only repeats the start or the end of each row's period. @param {Column} column @param {Row[]} list */
+const isBound = ({ name, type }, list) =>
+  type === 'timestamptz' &&
+  list.every((row) => row.period?.includes(ms(String(valueOf(row, name)))));
 
 /**
  * Returns a function that writes a column's value of a row.
  * @param {Column} column
  * @param {Row[]} list
- * @param {Column[] | null} named all columns, if devices and periods get their names
+ * @param {boolean} named devices get their labels
  * @returns {(row: Row) => string}
  */
 function writer({ name, type }, list, named) {
   const numbers = list.map((row) => valueOf(row, name)).filter((v) => typeof v === 'number');
   const format = formatFor(numbers, 3);
-  const isTime = type === 'timestamptz';
-  const hasPeriods = named && isTime && list.every((row) => periodFrom(row, name, named));
 
   return (row) => {
     const value = valueOf(row, name);
@@ -70,10 +63,7 @@ function writer({ name, type }, list, named) {
     if (typeof value === 'number') return format(value);
     if (typeof value !== 'string') return json(value, { longest: 200 });
     if (named && name === 'deviceId') return deviceText(value);
-
-    const period = hasPeriods && periodFrom(row, name, named);
-    if (period) return periodName(period);
-    return isTime && isFinite(ms(value)) ? dateTime(value) : value;
+    return type === 'timestamptz' && isFinite(ms(value)) ? dateTime(value) : value;
   };
 }
 
@@ -84,6 +74,8 @@ export function resultTable(signal, { named = false } = {}) {
   /** @type {Row | undefined} */
   let newest;
   let written = false;
+  /** The rows are days or longer periods, which the first column names. */
+  let hasPeriods = false;
   const keyOf = (/** @type {Row} */ row) => `${row.partition}:${row.offset}`;
   const table = rows({
     label: 'Rows',
@@ -91,6 +83,7 @@ export function resultTable(signal, { named = false } = {}) {
     key: keyOf,
     columns: [],
     cells: (row) => [
+      ...(hasPeriods && row.period ? [periodName(row.period)] : []),
       ...(written ? [h('span', { title: iso(row.time) }, dateTime(row.time))] : []),
       ...shown.map(({ name, write }) => {
         const value = valueOf(row, name);
@@ -103,13 +96,15 @@ export function resultTable(signal, { named = false } = {}) {
     node: table.node,
     /** @param {Row[]} list newest first @param {Column[]} columns @param {string} time the column that orders the rows */
     show(list, columns, time) {
+      hasPeriods = list.length > 0 && list.every((row) => row.period && hasWholeDays(row.period));
       const ordered = columns
+        .filter((c) => !hasPeriods || !isBound(c, list))
         .toSorted((a, b) => Number(b.name === time) - Number(a.name === time))
         .slice(0, MOST_COLUMNS);
-      written = time === NONE;
+      written = time === NONE && !hasPeriods;
       shown = ordered.map((c) => ({
         name: c.name,
-        write: writer(c, list, named ? columns : null),
+        write: writer(c, list, named),
       }));
       const heads = ordered.map((c, i) => {
         const title = named ? inWords(c.name) : c.name;
@@ -124,6 +119,7 @@ export function resultTable(signal, { named = false } = {}) {
         };
       });
       if (written) heads.unshift({ title: [h('b', {}, 'Time')], size: 24, class: '' });
+      if (hasPeriods) heads.unshift({ title: [h('b', {}, 'Period')], size: 26, class: '' });
       table.columns(
         heads.map((head) => ({
           ...head,

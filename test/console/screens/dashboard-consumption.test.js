@@ -275,3 +275,22 @@ test('ranges, axes and headings follow the calendar and the fields', async () =>
     ['Room (°C)', 'Temp', 'Device', 'Avg power', 'kWh'],
   ]);
 });
+
+test('a result table names the period of a row, and has a dash for NULL', async () => {
+  const text = await inPage(async (load) => {
+    const { resultTable } = await load('screens/result-table.js');
+    const table = resultTable(new AbortController().signal, { named: true });
+    document.querySelector('main').append(table.node);
+
+    const period = [Date.UTC(2026, 11), Date.UTC(2027, 0)];
+    const values = { month: '2026-12-01T00:00:00Z', kWh: null };
+    const columns = [
+      { name: 'month', type: 'timestamptz' },
+      { name: 'kWh', type: 'double' },
+    ];
+    table.show([{ time: period[0], partition: 0, offset: 0, period, values }], columns, 'month');
+    await new Promise(requestAnimationFrame);
+    return [...table.node.querySelectorAll('[role=row] > *')].map((cell) => cell.textContent);
+  });
+  deepEqual(text, ['Period', 'kWh', 'December 2026', '–']);
+});
