@@ -29,6 +29,8 @@ type Filter struct {
 	Measured windows.Span
 	// OnlyImported leaves out the rows that came through the log. The snapshot then has only its parts.
 	OnlyImported bool
+	// WarnsOnlyOfLosses leaves out the warning [BeginsLater] if the source has never had older records.
+	WarnsOnlyOfLosses bool
 	// OnlyLog leaves out the rows that queries read from files.
 	OnlyLog bool
 	// WholeLog reads as if the history were off, so the log also gives the rows that files have.

@@ -204,7 +204,7 @@ func (q *Query) runStage(ctx context.Context, options Options, input stageInput,
 	for _, source := range q.Sources {
 		f := q.narrowFilter(source, o)
 		f.Paged, f.Fields = r.fields(source)
-		f.Moment = r.moment
+		f.Moment, f.WarnsOnlyOfLosses = r.moment, true
 		measured, needed := f.Measured, f.Columns
 		if needed&history.Properties == 0 && r.watchesTopics(source) {
 			f.Columns |= history.Properties

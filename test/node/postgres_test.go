@@ -89,7 +89,7 @@ func TestSQLToolsWorkThroughEveryNodeOfACluster(t *testing.T) {
 			t.Errorf("%s gives %s, want %s", query, got, want)
 		}
 	}
-	if got := tool.ask("SELECT count(*) FROM devices WHERE time > now() - interval '1 year'"); !strings.Contains(got, "[[5]] the range begins before") {
+	if got := tool.ask("SELECT count(*) FROM devices WHERE time > now() - interval '1 year'"); !strings.HasSuffix(got, "[[5]]") {
 		t.Errorf("a query about the last year gives %s", got)
 	}
 

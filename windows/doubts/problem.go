@@ -18,9 +18,10 @@ func (t *Table) Problem(pipeline string, reported Set) (warning.Problem, bool) {
 	}
 
 	d := t.byDoubt(wrong)[0].worst()
+	cause := Doubt{State: d.State, Cause: d.Cause, Pipeline: d.Pipeline} // an obstacle would make the sentence too long
 	return warning.Problem{
 		Code: w.Code, Subject: remark.Subject(pipeline), Severity: warning.Major, Affected: int64(len(wrong)),
-		Message: warning.Clause(fmt.Sprintf("rows of %s %s, because %s", t.Topic, d.State.predicate(), t.Reason(d))),
+		Message: warning.Clause(fmt.Sprintf("rows of %s %s, because %s", t.Topic, d.State.predicate(), t.Reason(cause))),
 		Action:  d.Advice(), Details: []string{w.Message},
 	}, true
 }

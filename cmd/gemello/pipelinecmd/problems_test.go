@@ -43,6 +43,7 @@ func TestALateReadingIsAProblemUntilARepairCountsIt(t *testing.T) {
 	n.Must(t, "pipeline", "apply", "plain", "--query", fmt.Sprintf(query, "b"))
 	n.Must(t, "pipeline", "apply", "short", "--repair", "1d", "--query", fmt.Sprintf(query, "c"))
 	n.Expect(t, cli.ExitDone, "SELECT * FROM b", "sql --file - --from 5d", "!warning")
+	n.Expect(t, cli.ExitDone, "SELECT * FROM devices", "sql --file - --from 5d", "!warning")
 
 	at := time.Now().UTC().AddDate(0, 0, -3).Format(time.RFC3339)
 	n.Request(t, []string{"--device", "d1"}, "POST", "/devices/d1/messages/events", fmt.Sprintf(`{"t":%q,"n":3}`, at))

@@ -213,7 +213,7 @@ func (q *query) fill(ctx context.Context, s *history.Snapshot) error {
 	case q.unreadable == nil && s.Labeled:
 		s.Warnings = q.tableWarnings(q.sinceExpiry(ctx, begin))
 	case q.unreadable == nil && !q.filter.Table.IsZero(): // such as a result topic that has no row at present
-		s.Warnings = q.warnings(q.unlessNothingOlder(q.sinceExpiry(ctx, begin)))
+		s.Warnings = q.warnings(q.sinceExpiry(ctx, begin))
 	case q.unreadable == nil:
 		s.Warnings = q.warningsWithImports(begin)
 	case q.filter.From < begin.Time:

@@ -14,6 +14,10 @@ import (
 const maxGapWarnings = 5
 
 func (q *query) warnings(begin manifest.Begin) (all []warning.Coded) {
+	if q.filter.WarnsOnlyOfLosses {
+		begin = q.unlessNothingOlder(begin)
+	}
+
 	measured := q.filter.Measured
 	if begin.Cause == manifest.NothingOlder && !measured.IsZero() && !q.vanished {
 		if measured.FromMillis() < begin.Time {
