@@ -631,7 +631,9 @@ export interface components {
             reason?: "no-data" | "device-deleted" | "device-disabled" | "device-not-selected" | "rule-deleted" | "rule-changed" | "manual" | "timed-out";
             /** @description The rule's alarm sinks at that time. */
             notify?: string[];
-            /** @description The rule's description at that time. */
+            /** @description The alarm is about missing data. Unlike `reason`, this also marks the event that clears the alarm. */
+            noData?: boolean;
+            /** @description The rule's description at that time, or a fixed text with `noData`. */
             description?: string;
         };
         AlarmSummary: {
@@ -1381,6 +1383,11 @@ export interface components {
                 values: (number | null)[];
                 /** @description With `compare`: the earlier value for each of `times`. */
                 compared?: (number | null)[];
+                /** @description For `states`: the spans in Unix milliseconds in which the last reading was stale or unfit. A span without `to` has not ended. */
+                unknown?: {
+                    from: number;
+                    to?: number;
+                }[];
             }[];
             /** @description For `states`: at most 50 texts. The values of `series` are places in this list, or -1 for a further state. The first of `times` can lie before the range, and has the states that held at its start. */
             states?: string[];

@@ -10,7 +10,7 @@ const link = (query) => `#/sql?dialect=postgres&query=${encodeURIComponent(query
 const button = (page, name) => page.getByRole('button', { name, exact: true });
 const cells = (within) =>
   eventually(async () =>
-    deepEqual(await within.locator('[role=gridcell], .tile td').allTextContents(), ROW),
+    deepEqual(await within.locator('[role=gridcell], .scrolling td').allTextContents(), ROW),
   );
 
 after(() => call('DELETE', 'dashboards/dialect').catch(() => {}));
