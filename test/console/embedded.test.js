@@ -26,6 +26,6 @@ test('every screen opens from one script or on demand, and the browser asks nobo
     equal(await page.locator('main h1').count(), 1, place);
   }
   deepEqual(asked.filter((url) => !url.startsWith(`${n.home}/`)), []);
-  const onDemand = ['provisioning', 'provisioning', 'device-download', 'device-corrections', 'device-erase', 'types', 'imports', 'telemetry', 'alarms', 'alarms-rules', 'pipelines', 'pipeline-edit', 'results', 'topics', 'result-code', 'sql', 'mqtt', 'dashboards', 'dashboard', 'builder', 'jobs', 'updates', 'routes', 'webhooks', 'sinks', 'users', 'files', 'nodes', 'access', 'certificates', 'audit', 'metrics', 'pools', 'dead-letters'];
+  const onDemand = ['provisioning', 'provisioning', 'device-download', 'device-corrections', 'device-erase', 'types', 'imports', 'telemetry', 'alarms', 'alarms-rules', 'pipelines', 'pipeline-edit', 'results', 'topics', 'result-code', 'sql', 'mqtt', 'sensors', 'dashboards', 'dashboard', 'builder', 'jobs', 'updates', 'routes', 'webhooks', 'sinks', 'users', 'files', 'nodes', 'access', 'certificates', 'audit', 'metrics', 'pools', 'dead-letters'];
   deepEqual(scripts().slice(2), onDemand.map((name, i) => `/screens/${name}.js?${i}`));
 }, 300_000);
