@@ -8,7 +8,6 @@ import (
 
 	"github.com/gemello/gemello/features/dashboards/definition"
 	"github.com/gemello/gemello/hub/pastsql"
-	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/sql/syntax"
@@ -66,8 +65,8 @@ func (p panelRun) read(ctx context.Context, s *state, r pastsql.Range) (a answer
 		return nil, err
 	}
 
-	if n := a.noted(); p.showsTotals() && n.has(history.BeginsLater) && a.hasValues() {
-		n.Begins, err = p.lateBeginning(ctx, r)
+	if p.showsTotals() && a.hasValues() {
+		a.noted().Begins, err = p.lateBeginning(ctx, r)
 	}
 	return a, err
 }
@@ -119,10 +118,8 @@ func (p panelRun) openPeriod(r pastsql.Range, now time.Time) doubts.SoFar {
 }
 
 // lateBeginning returns the time of the source's oldest record if the range begins well before it, and otherwise 0.
-//
-// The history's warning does not tell, because HOLD reads before the range.
 func (p panelRun) lateBeginning(ctx context.Context, r pastsql.Range) (int64, error) {
-	if len(p.query.Sources) != 1 {
+	if len(p.query.Sources) != 1 || p.query.Sources[0] == pastsql.Twins {
 		return 0, nil
 	}
 	text := "SELECT TOP 1 COALESCE($start, $time) AS oldest FROM " + syntax.QuoteName(p.query.Sources[0])

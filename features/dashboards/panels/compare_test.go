@@ -76,6 +76,7 @@ type comparedResult struct {
 	SoFar    doubts.SoFar
 	Doubts   []doubts.Period
 	Warnings []warning.Coded
+	Begins   int64
 	Compared comparedRange
 }
 
@@ -187,6 +188,18 @@ func TestAnOpenRangeIsComparedWithTheSamePartOfThePreviousOne(t *testing.T) {
 		if got := r.show(t, definition.Table, increase("month", ""), "", span); got.SoFar != want {
 			t.Errorf("%s is open in %v, want %v", span, got.SoFar, want)
 		}
+	}
+}
+
+func TestATotalSaysWhenItsReadingsBegin(t *testing.T) {
+	t.Parallel()
+	r := newMeterRig(t)
+	r.read("a", "2028-11-01", "2030-01-01", false)
+
+	got := r.show(t, definition.Number, increase("", ""), definition.PreviousYear, definition.LastYear)
+	begins, beginsAt := r.date("2028-11-01").UnixMilli(), r.date("2029-11-01").UnixMilli()
+	if got.Begins != 0 || got.Compared.Begins != begins || got.Compared.BeginsAt != beginsAt {
+		t.Errorf("the year begins at %d, and the compared year is %+v", got.Begins, got.Compared)
 	}
 }
 
