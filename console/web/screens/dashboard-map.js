@@ -13,8 +13,9 @@ import { followAlarms } from './alarms-panel.js';
 import { leaflet, loadPicture } from './dashboard-leaflet.js';
 import { followValues } from './dashboard-map-values.js';
 import { LATITUDE, LONGITUDE, pointOf } from './dashboard-point.js';
+import { read } from './devices-fields.js';
 import { SEVERITIES, capital } from './shared-alarms.js';
-import { doubtOf, doubtText, presentIn } from './shared-present.js';
+import { doubtOf, doubtText } from './shared-present.js';
 import { repeat } from './shared-repeat.js';
 import { cell } from './sql-columns.js';
 
@@ -46,7 +47,7 @@ function devicesOf({ columns = [], rows = [] }, isPlan) {
     pair = found.every(Boolean) ? found : [],
     others = columns.filter((name) => name !== 'deviceId' && !pair.includes(name));
   const measured = others.filter((name) =>
-    rows.some((row) => presentIn(row, name) && !pointOf(cell(row, name))),
+    rows.some((row) => read(row, ['$present', name]) && !pointOf(cell(row, name))),
   );
   for (const row of rows) {
     const id = String(cell(row, 'deviceId'));
