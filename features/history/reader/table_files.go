@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/features/history/manifest"
+	"github.com/gemello/gemello/features/history/witness"
 	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
@@ -126,29 +127,27 @@ func (q *query) unlessNothingOlder(begin manifest.Begin) manifest.Begin {
 	return begin
 }
 
-// sinceExpiry moves the begin of a small result topic back to the time up to which its rows have expired. The log
-// tells only its oldest remaining row, before which the pipeline may have had nothing to write for months.
+// sinceExpiry moves the begin of a result topic back to the time up to which its rows have expired or were
+// deleted. [witness.Kept] explains why the log's own begin is too late.
 func (q *query) sinceExpiry(ctx context.Context, begin manifest.Begin) manifest.Begin {
-	const smallTopic = 10_000 // offsets; a larger topic may have lost newer rows to a limit on the log's size
-
 	isOfLog := q.manifest == nil && q.view != nil && begin.Cause == manifest.LogRetention
 	if !isOfLog || q.filter.From >= begin.Time || q.o.Facts == nil {
 		return begin
 	}
 
-	var offsets int64
-	for _, r := range q.view.Ranges {
-		offsets += r.High - r.Start
-	}
-
-	// After an error, the query warns as if rows could be missing.
+	// After an error, the query warns as if rows could be missing. So it does if the topic has a limit on its
+	// size, whose deletions nobody reports.
 	all, _ := q.o.Log.DescribeConfigs(ctx, q.view.Topic.Name)
 	retention, _ := all[q.view.Topic.Name].Number(eventlog.ConfigRetention)
 	limit, _ := all[q.view.Topic.Name].Number(eventlog.ConfigRetentionBytes)
 	facts, err := q.o.Facts(ctx, q.source)
 	isWatched := err == nil && facts.Kept.For != 0
-	if isWatched && retention > 0 && limit <= 0 && offsets < smallTopic {
-		begin.Time = min(begin.Time, facts.ExpiredBefore(retention, q.view.Now))
+	if !isWatched || retention <= 0 || limit > 0 {
+		return begin
+	}
+
+	if sight, err := witness.SightOf(ctx, q.o.Log, q.view, retention); err == nil {
+		begin.Time = min(begin.Time, facts.LostBefore(sight))
 	}
 	return begin
 }

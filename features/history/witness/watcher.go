@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/gemello/gemello/features/history/logsource"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -23,8 +24,10 @@ type Watcher struct {
 	Log   *eventlog.Log
 	Hub   string
 
-	seen   map[string]sighting // by source
-	tables []string            // see LookAtTables
+	seen map[string]sighting // by source
+
+	tables     []string // see LookAtTables
+	tablesSeen time.Time
 }
 
 // sighting has the end of each partition of a topic, and when this process first saw that end.
