@@ -208,7 +208,8 @@ func (t *text) list(n *Notice) {
 	var before, after []string // the newest event
 	for i := range earlier {
 		line := t.lineOf(&earlier[i]) + "\n"
-		if room -= len(line); room < 0 {
+		room -= len(line)
+		if room < 0 {
 			break
 		}
 		if earlier[i].cause() <= n.Last.cause() {

@@ -28,7 +28,8 @@ func TestAGatewayThatForwardsMessagesIsNotSilent(t *testing.T) {
 			events += r.send("sensor", "{}", c.header)
 			r.tracker.Advance("", r.record.Arrival)
 		}
-		if events += r.events(); strings.Contains(events, "raised gw") != c.isSilent || strings.Contains(events, "other") {
+		events += r.events()
+		if strings.Contains(events, "raised gw") != c.isSilent || strings.Contains(events, "other") {
 			t.Errorf("%s gives the events %q", name, events)
 		}
 	}

@@ -96,7 +96,8 @@ func (s *Store) bind(ctx context.Context, in *api.SensorAssignment) (Assignment,
 	a.Generation = own.Identity.GenerationID
 
 	if IsLogin(a.Via) {
-		if a.ViaGeneration = s.LoginGeneration(a.Via); a.ViaGeneration == "" {
+		a.ViaGeneration = s.LoginGeneration(a.Via)
+		if a.ViaGeneration == "" {
 			return a, fmt.Errorf("the gateway %.128q does not exist; create it with 'gemello mqtt logins set', and repeat the import%.0w", a.Via, device.ErrNoObject)
 		}
 		return a, s.node.CheckLevel(actors.LevelCorrections, "shared logins")

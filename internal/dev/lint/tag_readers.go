@@ -20,7 +20,7 @@ const (
 	// gateways, which never receive tags.
 	withoutStoredTags = `actors/backup actors/partition/trial actors/streams/inspect sql/past api/conditions api/ingroup cmd/cases cmd/folder/kinds device/resource edge/routes
 		cmd/gemello/accesscmd cmd/gemello/devicecmd cmd/gemello/pipelinecmd hub/pipelineadmin
-		features/dashboards/dashboardapi features/dashboards/panels features/gateways/deployments
+		features/alarms features/dashboards/dashboardapi features/dashboards/panels features/gateways/deployments
 		features/devicetypes/advice features/devicetypes/draft features/devicetypes/typeapi
 		features/gateways/edgeadmin features/gateways/edgeapi features/history/historyapi
 		features/postgres/catalog features/postgres/session features/problems features/repair/graph hub/topicread sql/fields sql/past/recompute`
