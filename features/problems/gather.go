@@ -31,12 +31,12 @@ type healthRequest struct {
 }
 
 func (s *service) answerHealth(healthRequest) (causes.NodeHealth, error) {
-	return causes.HealthOf(s.p.Node, s.admin.Components()), nil
+	return s.ownHealth(), nil
 }
 
 // gather asks the parts of the hub side by side. It also returns why some have not answered.
 func (s *service) gather(ctx context.Context, c *rest.Call) (f *causes.Facts, unchecked map[string]string) {
-	own := causes.HealthOf(s.p.Node, s.admin.Components())
+	own := s.ownHealth()
 	within := gatherWithin
 	if own.IsCutOff() {
 		within = cutOffWithin
@@ -123,6 +123,16 @@ func (s *service) readNodes(ctx context.Context, own causes.NodeHealth, f *cause
 		return errors.New("these nodes did not respond, or run an earlier version: " + strings.Join(silent, ", "))
 	}
 	return err
+}
+
+// ownHealth returns the health of this node. A hub that only this machine can reach is a trial, on which
+// nobody counts on the listeners that an ordinary user cannot open.
+func (s *service) ownHealth() causes.NodeHealth {
+	h := causes.HealthOf(s.p.Node, s.admin.Components())
+	if s.p.Config.LoopbackOnly() {
+		h.Components = slices.DeleteFunc(h.Components, func(c api.Component) bool { return c.Name == "https" || c.Name == "amqps" })
+	}
+	return h
 }
 
 // readHistory reads the history's own problems, if its component is not available. That may take a
