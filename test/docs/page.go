@@ -28,8 +28,9 @@ kill "$hub"
 while kill -0 "$hub"; do sleep 0.1; done
 `
 
-// askForProblems prints nothing unless the page's own hub has a problem.
-const askForProblems = `gemello problems --data data --json | jq -c '.problems[]' | sed 's/^/warning: /'
+// askForProblems prints nothing unless the page's own hub has a problem. It leaves out slowsOthers,
+// which measures elapsed time, and so depends on what else the machine runs.
+const askForProblems = `gemello problems --data data --json | jq -c '.problems[] | select(.code != "slowsOthers")' | sed 's/^/warning: /'
 `
 
 // step is one block of a page.

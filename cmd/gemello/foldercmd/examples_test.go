@@ -51,6 +51,7 @@ func TestEveryExampleFolderAppliesQuietly(t *testing.T) {
 
 			n := cmdtest.StartNode(t, t.TempDir(), flags[name]...)
 			n.Expect(t, cli.ExitDone, "", "apply "+dir, "created", "!warning")
+			n.Expect(t, cli.ExitDone, "", "problems --json", `"problems": []`)
 		})
 	}
 }
