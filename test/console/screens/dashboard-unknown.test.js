@@ -30,7 +30,7 @@ test('no kind of panel calls a count over stale values good', async () => {
         [{ sql: 'q' }, { n: 0 }],
       ].map(([source, row]) => {
         const life = new AbortController();
-        const view = panelView(life.signal, { redraw() {} });
+        const view = panelView(life.signal, { redraw() {}, heading: (_, name) => name });
         const result = { columns: ['n'], rows: [row], warnings };
         const node = document.createElement('div');
         draw(node, () => view.draw({ kind, thresholds, ...source }, result, {}));
