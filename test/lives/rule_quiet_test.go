@@ -56,7 +56,10 @@ func (l *life) checkQuiet() {
 
 	problems := l.listProblems()
 	for _, p := range slices.Concat(problems.Problems, problems.Dismissed) {
-		complain(p.Subject, "problems", p.Code+": "+p.Message)
+		isAboutSilence := p.Code == "staleValues" || p.Code == "gatewayOffline"
+		if isTrue := isAboutSilence && p.Affected > 0 && p.Affected <= l.missedDevices(); !isTrue {
+			complain(p.Subject, "problems", p.Code+": "+p.Message)
+		}
 	}
 
 	var status struct {
@@ -70,6 +73,30 @@ func (l *life) checkQuiet() {
 			complain("status", "status", fmt.Sprintf("%s is %s: %s", c.Name, c.State, c.Cause))
 		}
 	}
+}
+
+// missedDevices counts the devices that have fallen silent for so long that the alarm rule is blind to them. That is a
+// fault of the devices, which the hub must report even to a faultless owner.
+func (l *life) missedDevices() (count int64) {
+	const silentAfter = 26 * time.Hour
+
+	if l.model.Rule == nil {
+		return 0
+	}
+
+	heard := map[string]time.Time{}
+	for _, r := range l.model.Readings {
+		if device, exists := l.model.Devices[r.Device]; exists && r.Import == "" && r.DeviceCreated.Equal(device.Created) {
+			heard[r.Device] = r.Sent
+		}
+	}
+
+	for _, last := range heard {
+		if time.Since(last) >= silentAfter {
+			count++
+		}
+	}
+	return count
 }
 
 // hasRowsOfOldWindows reports whether a chain may still have rows from before a change of the window, because the
