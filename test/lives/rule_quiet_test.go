@@ -56,8 +56,7 @@ func (l *life) checkQuiet() {
 
 	problems := l.listProblems()
 	for _, p := range slices.Concat(problems.Problems, problems.Dismissed) {
-		isAboutSilence := p.Code == "staleValues" || p.Code == "gatewayOffline"
-		if isTrue := isAboutSilence && p.Affected > 0 && p.Affected <= l.missedDevices(); !isTrue {
+		if !l.isFaultOfDevices(p) {
 			complain(p.Subject, "problems", p.Code+": "+p.Message)
 		}
 	}
@@ -75,14 +74,44 @@ func (l *life) checkQuiet() {
 	}
 }
 
-// missedDevices counts the devices that have fallen silent for so long that the alarm rule is blind to them. That is a
-// fault of the devices, which the hub must report even to a faultless owner.
-func (l *life) missedDevices() (count int64) {
-	const silentAfter = 26 * time.Hour
-
+// isFaultOfDevices reports whether a problem is about something that the devices have really done to the alarm rule.
+// The hub must tell even a faultless owner of that.
+func (l *life) isFaultOfDevices(p listedProblem) bool {
 	if l.model.Rule == nil {
-		return 0
+		return false
 	}
+
+	switch p.Code {
+	case "staleValues", "gatewayOffline":
+		return p.Affected > 0 && p.Affected <= l.countSilentDevices()
+	case "ruleMayMissAlarms": // the code has other causes too
+		return strings.Contains(p.Message, "met the clearing condition") && l.hasClearedByOldReading()
+	}
+	return false
+}
+
+// hasClearedByOldReading reports whether a reading that clears the alarm has recently arrived after a newer reading
+// that was too hot for that.
+func (l *life) hasClearedByOldReading() bool {
+	const reportedFor = 8 * day // the hub counts in whole days
+
+	clears := func(r model.Reading) bool { return r.Temperature < r.Limit+clearOffset(*l.model.Rule) }
+	for i, r := range l.model.Readings {
+		isOverruled := func(earlier model.Reading) bool {
+			return earlier.Device == r.Device && earlier.Measured.After(r.Measured) && !clears(earlier)
+		}
+
+		isRecent := r.Import == "" && time.Since(r.Delivered) < reportedFor
+		if isRecent && clears(r) && slices.ContainsFunc(l.model.Readings[:i], isOverruled) {
+			return true
+		}
+	}
+	return false
+}
+
+// countSilentDevices counts the devices that have been silent for so long that the alarm rule is blind to them.
+func (l *life) countSilentDevices() (count int64) {
+	const silentAfter = 26 * time.Hour
 
 	heard := map[string]time.Time{}
 	for _, r := range l.model.Readings {
