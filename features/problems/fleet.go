@@ -93,12 +93,12 @@ func (s *service) scanFleet(ctx context.Context, c *rest.Call, into *causes.Flee
 	}
 
 	scan := fleetScan{queries: s.admin.QueriesOf(c)}
-	var err error
-	if into.Unfit, err = scan.unfit(ctx); err != nil {
+	unfit, err := scan.unfit(ctx)
+	if err != nil {
 		return err
 	}
 
-	into.Stale.Devices = map[string]causes.Fault{}
+	into.Unfit, into.Stale.Devices = unfit, map[string]causes.Fault{}
 	for fields := range slices.Chunk(slices.Sorted(maps.Values(canExpire)), fieldsPerQuery) {
 		if err := scan.addStale(ctx, fields, &into.Stale); err != nil {
 			return err

@@ -191,7 +191,7 @@ test('an operator changes devices, jobs and pipelines, but no keys or settings o
       (await changing(page, place)).filter(
         (name) =>
           !['Change retention', 'Add to dashboard', 'Create alarm rule'].includes(name) &&
-          !name.startsWith('Acknowledge: '), // the demo's alarms come and go
+          !/^(Acknowledge|Dismiss): /.test(name), // alarms and problems come and go
       ),
       [],
       place,
