@@ -103,7 +103,7 @@ test('an admin limits a user to a group, whose console shows only that group', a
       await open(page, place);
       if (withDevice.includes(place))
         await page.locator('main').getByText('milan-1').first().waitFor();
-      const problems = page.locator('main .problem', { hasNotText: 'before the history does' });
+      const problems = page.locator('main .problem');
       deepEqual(await problems.allTextContents(), [], place);
       doesNotMatch(await page.innerText('main'), /elsewhere|demo-\d/, place);
       deepEqual(page.refused, [], place);

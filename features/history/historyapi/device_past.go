@@ -32,7 +32,7 @@ func (h *handler) openDevice(ctx context.Context, r *deviceRequest, columns hist
 	if r.Measured {
 		f = past.MeasuredFilter(r.Millis())
 	}
-	f.Keys = []string{r.Device}
+	f.Keys, f.WarnsOnlyOfLosses = []string{r.Device}, true
 	f.Columns |= columns | history.Module | history.Time | history.Partition | history.Offset
 	s, err := h.openVisible(ctx, r, f)
 	if err != nil {
