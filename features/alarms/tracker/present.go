@@ -20,8 +20,11 @@ func (t *Tracker) notePresent(r *Rule, o *Observation) {
 		at = o.Time
 	}
 	values := o.Present()
+
+	// An alarm that goes by arrival must remember the time of a late reading, or the rest of the upload would seem older.
+	isLate := !r.usesEventTime() && at < e.since-windows.Minute
 	switch {
-	case old == nil && at <= e.since && bytes.Equal(values, e.values): // the message has raised the alarm
+	case old == nil && at <= e.since && !isLate && bytes.Equal(values, e.values): // the message has raised the alarm
 		return
 	case old != nil && at < old.start-r.presentSlack(): // a late upload
 		return
