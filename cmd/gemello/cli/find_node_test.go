@@ -29,7 +29,7 @@ var changingCommands = []string{
 	"route apply", "route delete", "route fallback", "route system-events", "route twin-activity", "simulate",
 	"sink apply", "sink delete", "sink pause", "sink resume", "sink retry", "sink test", "topic create", "topic delete", "topic set", "twin patch",
 	"mqtt copy", "mqtt logins delete", "mqtt logins import", "mqtt logins set", "mqtt sensors preset",
-	"mqtt clear", "mqtt disconnect", "mqtt publish",
+	"mqtt clear", "mqtt disconnect", "mqtt publish", "problems dismiss", "problems restore",
 	"mqtt allow", "mqtt revoke", "mqtt sensors apply", "mqtt sensors assign", "mqtt sensors delete", "mqtt sensors unassign",
 	"device set", "device withdraw", "history delete", "history import", "history imports undo", "sql cancel", "type apply", "type delete", "type reread",
 	"history correct", "history corrections undo", "history void",
