@@ -102,6 +102,14 @@ function outcome({ imported, unchanged, failed, refused, keys }) {
   );
 }
 
+/** Returns an export without a byte order mark. Windows PowerShell saves one as UTF-16. @param {Blob} file */
+async function asUTF8(file) {
+  const bytes = new Uint8Array(await file.arrayBuffer());
+  const mark = bytes.subarray(0, 2).join();
+  const encoding = { '255,254': 'utf-16le', '254,255': 'utf-16be' }[mark] ?? 'utf-8';
+  return new Blob([new TextDecoder(encoding, { fatal: true }).decode(bytes)]);
+}
+
 /** @param {AbortSignal} signal @param {() => void} redraw */
 export function devicesSection(signal, redraw) {
   /** @type {{ name?: string, bytes?: Blob, sheet?: Sheet, report?: Report, error?: unknown, busy?: boolean }} */
@@ -141,7 +149,8 @@ export function devicesSection(signal, redraw) {
 
     try {
       const query = { mode: update ? 'createOrUpdate' : '' };
-      if (mine.sheet?.export) progress(await call('POST', 'import', { body: mine.bytes, query }));
+      if (mine.sheet?.export && mine.bytes)
+        progress(await call('POST', 'import', { body: await asUTF8(mine.bytes), query }));
       else await importRows(mine.sheet?.rows ?? [], { update, signal, progress });
       said.set('The import has finished');
     } catch (cause) {
@@ -158,7 +167,7 @@ export function devicesSection(signal, redraw) {
     const good = rows.filter((r) => !r.error);
     const shown = good.slice(0, SHOWN_ROWS).map((row) => columns.map((c) => cellOf(row, c)));
     const words = isExport
-      ? 'The file is an export. With an update, it replaces the keys, status, tags and desired properties.'
+      ? 'The file is an export. With an update, it replaces the keys, status, tags, desired properties and assignments of sensors.'
       : `The file has ${counted(good.length, 'device')}${wrong.length ? `, and ${counted(wrong.length, 'line')} with an error` : ''}.`;
     const action = isExport ? 'Import devices' : `Import ${counted(good.length, 'device')}`;
     const disabled = state.busy || !(isExport || good.length);

@@ -55,6 +55,11 @@ test('a spreadsheet of devices is previewed, imported, repeated and updated', as
   await button(page, 'Import devices').click();
   await shows(page, 'Result', /1 device, 0 unchanged, 1 failed/);
   deepEqual((await node.call('GET', 'twins/moved')).tags, { a: 1 });
+
+  const fromPowerShell = '\ufeff{"id":"p1"}\r\n{"id":"p2"}\r\n';
+  await choose(page, Buffer.from(fromPowerShell, 'utf16le'), 'windows.txt');
+  await button(page, 'Import devices').click();
+  await shows(page, 'Result', /2 devices, 0 unchanged, 0 failed/);
 });
 
 test('an ambiguous file of readings names the option, and the type applies', async (t) => {
