@@ -54,7 +54,7 @@ func open(p *hub.Parts) (*hub.Hooks, error) {
 
 // run looks at the problems while nobody asks for them.
 func (s *service) run(ctx context.Context) {
-	for waited := time.Duration(0); pause.Tick(ctx, followEvery); {
+	for waited := lookEvery; pause.Tick(ctx, followEvery); {
 		waited += followEvery
 		if waited >= lookEvery || len(s.dismissals()) > 0 {
 			waited = 0

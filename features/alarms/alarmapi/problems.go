@@ -25,7 +25,11 @@ func problemsOf(r *alarm.Rule, s *engine.RuleStatus, sinks []string) (list []war
 			Code: "ruleMayMissAlarms", Subject: subject, Severity: warning.Major, Events: s.Skipped,
 			Action: "Correct the rule or its input, as 'gemello alarm rules' explains.",
 		}
-		list = append(list, p.Explained(text))
+		p = p.Explained(text)
+		if claim, _, hasExample := strings.Cut(p.Message, " ("); hasExample {
+			p.Message, p.Details = warning.Sentence(claim), []string{warning.Sentence(text)}
+		}
+		list = append(list, p)
 	}
 	return list
 }

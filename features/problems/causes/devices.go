@@ -86,12 +86,12 @@ func (f *Facts) ofDevices() (list []problemapi.Entry) {
 	unfit := newOutage("device", "unfitReadings", "devices", "The newest readings of %s are unfit", "Check the sensors, or the ranges and drivers of their type.")
 	stale := newOutage("device", "staleValues", "devices", "The values of %s are stale", "Check the power and the connection of each device, or disable a device that is out of use.")
 	outages := []*outage{unfit, stale}
-	of := map[string]*outage{}
+	of := map[string]*outage{} // by device
 
 	gateways := map[string]*outage{}
 	for id, gateway := range f.Fleet.Offline {
 		if gateways[gateway] == nil {
-			o := newOutage("sensor", "gatewayOffline", "gateway "+gateway, "The gateway is offline with %s behind it", "Check the gateway's power and network.")
+			o := newOutage("sensor", "gatewayOffline", "gateway "+gateway, "The gateway is offline, and the values of %s are missing", "Check the gateway's power and network.")
 			o.problem.Severity = warning.Major
 			gateways[gateway], outages = o, append(outages, o)
 		}
@@ -123,7 +123,7 @@ func (f *Facts) ofDevices() (list []problemapi.Entry) {
 			switch {
 			case !r.watchesDevices():
 				o = own
-			case of[lost.Key] != nil:
+			case of[lost.Key].explains(r, lost):
 				o = of[lost.Key]
 			case lost.Reason == alarm.LossSilent:
 				o = stale
@@ -140,6 +140,17 @@ func (f *Facts) ofDevices() (list []problemapi.Entry) {
 		}
 	}
 	return list
+}
+
+// explains reports whether the outage is why a rule misses a device. o may be nil.
+func (o *outage) explains(r *Rule, lost alarm.LostDevice) bool {
+	if o == nil {
+		return false
+	}
+
+	// A device that still sends may have one broken field, and lack another one that the rule reads.
+	isRead := func(field string) bool { return strings.Contains(strings.ToLower(r.When), strings.ToLower(field)) }
+	return lost.Reason == alarm.LossSilent || slices.ContainsFunc(o.faults[lost.Key].Fields, isRead)
 }
 
 // addLoss notes that a rule misses a device, and so may miss an alarm.

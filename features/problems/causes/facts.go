@@ -29,6 +29,7 @@ type Facts struct {
 // Pipeline is the part of a pipeline's status that matters here. Like the next types, it decodes the JSON of
 // the admin API.
 type Pipeline struct {
+	Source   string
 	Problems []warning.Problem
 }
 
@@ -36,6 +37,7 @@ type Pipeline struct {
 type Rule struct {
 	Name     string
 	Key      string
+	When     string
 	Coverage *alarm.Coverage
 	Problems []warning.Problem
 }
@@ -62,23 +64,11 @@ func (f *Facts) Problems() []problemapi.Entry {
 		list = slices.DeleteFunc(list, func(e problemapi.Entry) bool { return e.Code == stateLost || e.Code == snapshotMissing })
 	}
 
-	for _, p := range f.Pipelines {
-		list = appendProblems(list, p.Problems)
-	}
-	for _, r := range f.Rules {
-		list = appendProblems(list, r.Problems)
-	}
+	list = append(list, f.ofReaders()...)
 	list = append(list, f.ofSinks(list)...)
 	list = append(list, f.ofDevices()...)
 	list = append(list, f.ofRefusals()...)
 	return problemapi.Rank(list)
-}
-
-func appendProblems(list []problemapi.Entry, problems []warning.Problem) []problemapi.Entry {
-	for _, p := range problems {
-		list = append(list, problemapi.Entry{Problem: p})
-	}
-	return list
 }
 
 // withHistory replaces the problem of the history's component by the history's own list.

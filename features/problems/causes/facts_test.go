@@ -30,11 +30,16 @@ func sample(ids ...string) Sample {
 }
 
 func blindRule(name string, reason alarm.Loss, ids ...string) Rule {
-	r := Rule{Name: name, Coverage: &alarm.Coverage{Blind: true}}
+	r := Rule{Name: name, When: "T > 3", Coverage: &alarm.Coverage{Blind: true}}
 	for _, id := range ids {
 		r.Coverage.LostDevices = append(r.Coverage.LostDevices, alarm.LostDevice{Key: id, Reason: reason})
 	}
 	return r
+}
+
+func unreadable(pipeline, source string) Pipeline {
+	p := warning.Problem{Code: "unreadableRecords", Subject: "pipeline " + pipeline, Severity: warning.Major, Message: "it is bad", Action: "act"}
+	return Pipeline{Source: source, Problems: []warning.Problem{p}}
 }
 
 func TestEachCauseIsListedOnce(t *testing.T) {
@@ -79,9 +84,22 @@ func TestEachCauseIsListedOnce(t *testing.T) {
 			name:  "a stopped gateway, and another dead sensor",
 			facts: Facts{Fleet: Fleet{Stale: sample("s1", "s2", "far"), Offline: map[string]string{"s1": "gw", "s2": "gw"}}, Rules: []Rule{blindRule("leak", alarm.LossSilent, "s1")}},
 			want: []string{
-				"major gatewayOffline gateway gw: The gateway is offline with 2 sensors behind it, so rule leak is blind.",
+				"major gatewayOffline gateway gw: The gateway is offline, and the values of 2 sensors are missing, so rule leak is blind.",
 				"minor staleValues devices: The values of device far are stale.",
 			},
+		},
+		{
+			name:  "a stale field that the rule does not read",
+			facts: Facts{Fleet: Fleet{Stale: sample("s1")}, Rules: []Rule{{Name: "leak", When: "leak", Coverage: blindRule("", alarm.LossMissing, "s1").Coverage}}},
+			want: []string{
+				"major ruleLacksValues rule leak: The rule gets no usable values from device s1, so it is blind.",
+				"minor staleValues devices: The values of device s1 are stale.",
+			},
+		},
+		{
+			name:  "a bad record that several pipelines read",
+			facts: Facts{Pipelines: []Pipeline{unreadable("a", "devices"), unreadable("b", "devices"), unreadable("c", "orders")}},
+			want:  []string{"major unreadableRecords pipeline a: It is bad.", "major unreadableRecords pipeline c: It is bad."},
 		},
 		{
 			name:  "a renamed field",
