@@ -74,12 +74,17 @@ func TestTheNoticeOfAnUnknownNameSuggestsAColumn(t *testing.T) {
 	table := fewReadings(t)
 	for name, want := range map[string]string{
 		"device_id": `"deviceId"`, "seriel": `"serial"`, "read": `"read_at"`, `"fault"`: "single quotes",
-		"f": "spelling", "site": "spelling", "seen": "other devices", "ts": "the column time",
+		"f": "spelling", "site": "spelling", "ts": "the column time",
 	} {
 		rows, notices, err := table.ask(t, "SELECT count("+name+") FROM devices", "UTC")
 		if err != nil || fmt.Sprint(rows) != "[[0]]" || len(notices) != 1 || !strings.Contains(notices[0], want) {
 			t.Errorf("%s: got %v with the notices %q, %v; want a notice with %s", name, rows, notices, err, want)
 		}
+	}
+
+	// The table lists this column, so its name is no mistake.
+	if rows, notices, err := table.ask(t, "SELECT count(seen) FROM devices", "UTC"); err != nil || fmt.Sprint(rows) != "[[0]]" || len(notices) != 0 {
+		t.Errorf("seen: got %v with the notices %q, %v", rows, notices, err)
 	}
 }
 
