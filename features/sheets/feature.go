@@ -18,6 +18,8 @@ import (
 const (
 	maxBytes = 1 << 20
 	maxRows  = 10_000
+	// These bound the memory of the decoded rows and of the response.
+	maxMembers, maxName, maxCells = 200, 100, 200_000
 )
 
 // Feature returns the feature.
@@ -71,12 +73,9 @@ func describe(data []byte) (response, error) {
 		return response{Export: export}, err
 	}
 
-	s, err := sheet.Read(data)
+	s, err := sheet.ReadIf(data, checkSize)
 	if err != nil {
 		return response{}, err
-	}
-	if len(s.Rows) > maxRows {
-		return response{}, fmt.Errorf("the file has more than %d rows; split it, or use gemello device import", maxRows)
 	}
 
 	out := response{Columns: s.Columns, Warnings: s.Warnings}
@@ -88,4 +87,16 @@ func describe(data []byte) (response, error) {
 		out.Rows = append(out.Rows, described)
 	}
 	return out, nil
+}
+
+func checkSize(size sheet.Size) error {
+	switch {
+	case size.Lines > maxRows:
+		return fmt.Errorf("the file has more than %d rows; split it, or use gemello device import", maxRows)
+	case size.Members > maxMembers, size.LongestName > maxName:
+		return fmt.Errorf("the header has more than %d names, or a name of more than %d bytes; shorten it, or use gemello device import", maxMembers, maxName)
+	case size.Lines*size.Members > maxCells:
+		return fmt.Errorf("the file has more than %d cells; split it, or use gemello device import", maxCells)
+	}
+	return nil
 }

@@ -51,7 +51,27 @@ type Sheet struct {
 }
 
 // Read reads and checks a whole CSV file.
-func Read(data []byte) (*Sheet, error) {
+func Read(data []byte) (*Sheet, error) { return ReadIf(data, func(Size) error { return nil }) }
+
+// Size is known before any row is decoded. A decoded row repeats the names of the columns, so a small file can
+// take much memory.
+type Size struct {
+	Lines int // below the header
+	// Members counts the names in all columns, such as three in tags.place.room. LongestName is in bytes.
+	Members, LongestName int
+}
+
+func sizeOf(header csvrows.Row, table string) Size {
+	size := Size{Lines: strings.Count(strings.TrimSpace(table), "\n")}
+	for _, cell := range header.Cells {
+		size.Members += 1 + strings.Count(cell.Text, ".")
+		size.LongestName = max(size.LongestName, len(cell.Text))
+	}
+	return size
+}
+
+// ReadIf is like [Read], but ends with the error that accept returns for the file's size.
+func ReadIf(data []byte, accept func(Size) error) (*Sheet, error) {
 	s := &Sheet{}
 	text, err := textfile.Decode(data, nil)
 	if bad, ok := errors.AsType[*textfile.EncodingError](err); ok {
@@ -65,6 +85,10 @@ func Read(data []byte) (*Sheet, error) {
 	if table == "" {
 		return nil, errors.New("the input has neither one JSON object per line nor a CSV header with the column deviceId; in a CSV file, give that name to the column of the IDs")
 	}
+	if err := accept(sizeOf(header, table)); err != nil {
+		return nil, err
+	}
+
 	s.HeaderLine = header.Line
 	paths, types := map[string]string{}, pipeline.ColumnTypes{}
 	for _, cell := range header.Cells {
