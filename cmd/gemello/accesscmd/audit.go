@@ -61,9 +61,10 @@ func NewAuditCmd(a *cli.App) *cobra.Command {
 				if err := json.Unmarshal(line, &l); err != nil {
 					return fmt.Errorf("cannot decode the audit log: %w", err)
 				}
-				_, err := fmt.Fprintf(a.Stdout, "%s  %-12s  %s  by %s%s%s%s%s\n", cli.VisibleArgs([]any{l.Time, l.Kind, l.Object,
+				text := fmt.Sprintf("%s  %-12s  %s  by %s%s%s%s%s\n", cli.VisibleArgs([]any{l.Time, l.Kind, l.Object,
 					cmp.Or(l.Actor, "the hub"), cli.UnlessEmpty(" (%s)", l.Credential), cli.UnlessEmpty(" from %s", l.Address),
 					cli.UnlessEmpty("  %s", detailText(l.Kind, l.Detail)), outcomeText(l.Outcome, l.Refused)})...)
+				_, err := fmt.Fprint(a.Stdout, cli.Wrap(text, cli.TerminalWidth(a.Stdout), "  "))
 				return err
 			})
 		})
