@@ -32,11 +32,13 @@ type service struct {
 	p     *hub.Parts
 	admin *api.Admin // set before the node serves
 	count *prometheus.GaugeVec
-	fleet fleetCache
+
+	fleet   fleetCache
+	retries retries
 }
 
 func open(p *hub.Parts) (*hub.Hooks, error) {
-	s := &service{p: p}
+	s := &service{p: p, retries: retries{since: p.Clock.Now()}}
 	s.count = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "gemello_problems", Help: "Problems of the hub within the last minute, including dismissed problems. Each node reports those of the whole hub.",
 	}, []string{"severity"})

@@ -12,7 +12,6 @@ import (
 
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
-	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/latest"
 	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/features/problems/causes"
@@ -168,7 +167,7 @@ func (f fleetScan) unfit(ctx context.Context) (causes.Sample, error) {
 
 	return found, f.each(ctx, "deviceId, latest.$unfit AS unfit", hasUnfit, 1, func(row *fleetRow) bool {
 		for _, field := range slices.Sorted(maps.Keys(row.Unfit)) {
-			addFault(&found, row.DeviceID, field, row.Unfit[field])
+			addFault(&found, row.DeviceID, field, row.Unfit[field], 0)
 		}
 		return len(found.Devices) < problemapi.MaxDevices
 	})
@@ -204,7 +203,8 @@ func (f fleetScan) addStale(ctx context.Context, fields []string, found *causes.
 	err = f.each(ctx, "deviceId, "+strings.Join(columns, ", "), where, stalePages, func(row *fleetRow) bool {
 		for i, field := range fields {
 			if value := row.Present[column(i)]; value.State == latest.Stale {
-				addFault(found, row.DeviceID, field, value.Time.Add(time.Duration(value.StaleAfter)*time.Second))
+				patience := time.Duration(value.StaleAfter) * time.Second
+				addFault(found, row.DeviceID, field, value.Time.Add(patience), patience)
 			}
 		}
 		return len(found.Devices) < pageSize
@@ -213,39 +213,11 @@ func (f fleetScan) addStale(ctx context.Context, fields []string, found *causes.
 	return err
 }
 
-func addFault(found *causes.Sample, id, field string, since time.Time) {
+func addFault(found *causes.Sample, id, field string, since time.Time, patience time.Duration) {
 	fault := found.Devices[id]
 	fault.Fields = append(fault.Fields, field)
 	if fault.Since.IsZero() || since.Before(fault.Since) {
-		fault.Since = since
+		fault.Since, fault.Patience = since, patience
 	}
 	found.Devices[id] = fault
-}
-
-// offlineGateways implements [causes.Fleet.Offline]. A sensor whose gateway is unknown keeps its own problem.
-func (s *service) offlineGateways(ctx context.Context, silent map[string]time.Time) map[string]string {
-	// A gateway's last activity may be the last message of this very sensor, stamped a moment later.
-	const slack = time.Minute
-
-	offline := map[string]string{}
-	presences := map[string]*device.Presence{}
-	for id, since := range silent {
-		sensor, err := s.p.Actors.Sensor(ctx, device.Ref{Device: id})
-		if err != nil || sensor == nil {
-			continue
-		}
-
-		if _, known := presences[sensor.Via]; !known {
-			presences[sensor.Via] = nil // a shared login is no device
-			if gateway, err := s.p.Actors.Identity(ctx, device.Ref{Device: sensor.Via}); err == nil {
-				presences[sensor.Via] = &gateway.Presence
-			}
-		}
-
-		// A gateway that uses HTTPS is never connected, so its activity counts too.
-		if p := presences[sensor.Via]; p != nil && !p.Connected && p.LastActivity.Before(since.Add(slack)) {
-			offline[id] = sensor.Via
-		}
-	}
-	return offline
 }

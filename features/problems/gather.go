@@ -12,6 +12,7 @@ import (
 
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/problems/causes"
 	"github.com/gemello/gemello/internal/nodecall"
 )
@@ -60,9 +61,7 @@ func (s *service) gather(ctx context.Context, c *rest.Call) (f *causes.Facts, un
 	// Each function sets other fields of the facts.
 	f = &causes.Facts{Now: s.p.Clock.Now()}
 	isHub, seesHub := !s.p.IsGateway(), c.Group == nil
-	ask("rejected clients", func() error {
-		return s.get(ctx, c, "refusals", url.Values{"scope": {"cluster"}}, &struct{ Refusals *[]api.RefusedSignIn }{&f.Refusals})
-	})
+	ask("rejected clients", func() error { return s.readRefusals(ctx, c, f) })
 	if isHub {
 		ask("alarm rules", func() error { return s.readRules(ctx, c, f) })
 		ask("latest values", func() error { return s.readFleet(ctx, c, &f.Fleet) })
@@ -74,13 +73,13 @@ func (s *service) gather(ctx context.Context, c *rest.Call) (f *causes.Facts, un
 		})
 	}
 	if seesHub && isHub {
-		ask("sinks", func() error { return s.get(ctx, c, "sinks", nil, &struct{ Sinks *[]causes.Sink }{&f.Sinks}) })
+		ask("sinks", func() error { return s.readSinks(ctx, c, f) })
 	}
 	all.Wait()
 
 	// These questions depend on the answers above. A sensor's gateway may be outside a limited user's group.
 	if seesHub && isHub {
-		f.Fleet.Offline = s.offlineGateways(ctx, f.Silent())
+		s.findOfflineGateways(ctx, f)
 		s.readHistory(ctx, c, f)
 	}
 	return f, unchecked
@@ -107,6 +106,37 @@ func (s *service) readRules(ctx context.Context, c *rest.Call, f *causes.Facts) 
 		Rules *[]causes.Rule
 		Sinks *[]string
 	}{&f.Rules, &f.AlarmSinks})
+}
+
+func (s *service) readSinks(ctx context.Context, c *rest.Call, f *causes.Facts) error {
+	if err := s.get(ctx, c, "sinks", nil, &struct{ Sinks *[]causes.Sink }{&f.Sinks}); err != nil {
+		return err
+	}
+	s.retries.subtract(f.Sinks)
+	return nil
+}
+
+// readRefusals also finds out which of the rejected names belong to devices. Anybody can try any name.
+func (s *service) readRefusals(ctx context.Context, c *rest.Call, f *causes.Facts) error {
+	if err := s.get(ctx, c, "refusals", url.Values{"scope": {"cluster"}}, &struct{ Refusals *[]api.RefusedSignIn }{&f.Refusals}); err != nil {
+		return err
+	}
+
+	f.Strangers = map[string]bool{}
+	for _, r := range f.Refusals {
+		if _, known := f.Strangers[r.Device]; known || r.Resolved || r.Denied != "" {
+			continue
+		}
+
+		// A registered device usually has its registration ID as its device ID.
+		id := device.ParseRef(strings.TrimPrefix(r.Device, "registrations/")).Device
+		err := device.ValidID(id)
+		if err == nil {
+			_, err = s.p.Actors.Identity(ctx, device.Ref{Device: id})
+		}
+		f.Strangers[r.Device] = err != nil
+	}
+	return ctx.Err()
 }
 
 // readNodes reads the health of all nodes.

@@ -1,6 +1,7 @@
 package causes
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -9,11 +10,14 @@ import (
 
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/features/problems/problemapi"
+	"github.com/gemello/gemello/internal/duration"
 	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/internal/warning"
 )
 
 const (
+	gatewayOffline = "gatewayOffline"
+
 	// maxDetails is how many devices or clients the details of a problem describe.
 	maxDetails = 20
 	// maxNamed is how many names fit into a short sentence.
@@ -23,8 +27,10 @@ const (
 // Fleet has the enabled devices whose latest values cannot be trusted.
 type Fleet struct {
 	Unfit, Stale Sample
-	// Offline has the gateway of each silent sensor, if that gateway is silent too and has no connection.
-	Offline map[string]string
+	// Offline has the number of sensors behind each gateway that has stopped. GatewayOf has the gateway of each
+	// such sensor that [Facts.Silent] names.
+	Offline   map[string]int64
+	GatewayOf map[string]string
 }
 
 // Sample describes some of the devices that have a fault.
@@ -37,22 +43,49 @@ type Sample struct {
 type Fault struct {
 	Fields []string
 	Since  time.Time
+	// Patience is how long a stale field may go without a value.
+	Patience time.Duration
 }
 
-// Silent returns since when each device has been silent, if it has a stale value or a rule misses it.
-func (f *Facts) Silent() map[string]time.Time {
-	silent := map[string]time.Time{}
+// Silent returns the devices that have a stale value or that a rule misses, each with the silence that was allowed.
+// A rule names only some of its lost devices. For the others, unnamed is the allowed silence, or 0 if there are none.
+func (f *Facts) Silent() (named map[string]time.Duration, unnamed time.Duration) {
+	named = map[string]time.Duration{}
 	for id, fault := range f.Fleet.Stale.Devices {
-		silent[id] = fault.Since
+		named[id] = fault.Patience
 	}
+
 	for i := range f.Rules {
-		for _, lost := range f.Rules[i].lostDevices() {
-			if lost.Reason == alarm.LossSilent && f.Rules[i].watchesDevices() {
-				silent[lost.Key] = lost.Since
+		r := &f.Rules[i]
+		if !r.watchesDevices() {
+			continue
+		}
+
+		for _, lost := range r.lostDevices() {
+			if lost.Reason == alarm.LossSilent {
+				named[lost.Key] = min(cmp.Or(named[lost.Key], r.patience()), r.patience())
 			}
 		}
+		if r.unnamedLosses() > 0 {
+			unnamed = min(cmp.Or(unnamed, r.patience()), r.patience())
+		}
 	}
-	return silent
+	return named, unnamed
+}
+
+// patience returns how long a device may be silent before the rule misses it.
+func (r *Rule) patience() time.Duration {
+	const usual = 26 * time.Hour // see docs/reference/alarms.md
+
+	noData, _ := duration.Parse(r.NoData) // it is empty or valid
+	return cmp.Or(noData, usual)
+}
+
+func (r *Rule) unnamedLosses() int64 {
+	if r.Coverage == nil {
+		return 0
+	}
+	return int64(r.Coverage.Lost - len(r.Coverage.LostDevices))
 }
 
 func (r *Rule) lostDevices() []alarm.LostDevice {
@@ -68,7 +101,7 @@ func (r *Rule) watchesDevices() bool { return r.Key == "" || strings.EqualFold(r
 type outage struct {
 	problem warning.Problem // its message has a verb for the devices
 	noun    string
-	unnamed int64 // devices beyond the sample
+	unnamed int64 // devices beyond those in faults; for a gateway, all of its sensors
 
 	faults map[string]Fault
 	rules  map[string][]string // that miss each device
@@ -80,61 +113,23 @@ func newOutage(noun, code, subject, message, action string) *outage {
 	return &outage{problem: p, noun: noun, faults: map[string]Fault{}, rules: map[string][]string{}}
 }
 
-// ofDevices puts each device that lacks values into exactly one problem. A rule that misses the device is a
+// outages sorts the devices that lack values by the reason.
+type outages struct {
+	unfit, stale *outage
+	gateways     map[string]*outage
+	of           map[string]*outage // by device
+}
+
+// ofDevices gives each reason why devices lack values one problem. A rule that misses a device is a
 // consequence, so it only makes that problem more severe.
 func (f *Facts) ofDevices() (list []problemapi.Entry) {
-	unfit := newOutage("device", "unfitReadings", "devices", "The newest readings of %s are unfit", "Check the sensors, or the ranges and drivers of their type.")
-	stale := newOutage("device", "staleValues", "devices", "The values of %s are stale", "Check the power and the connection of each device, or disable a device that is out of use.")
-	outages := []*outage{unfit, stale}
-	of := map[string]*outage{} // by device
-
-	gateways := map[string]*outage{}
-	for id, gateway := range f.Fleet.Offline {
-		if gateways[gateway] == nil {
-			o := newOutage("sensor", "gatewayOffline", "gateway "+gateway, "The gateway is offline, and the values of %s are missing", "Check the gateway's power and network.")
-			o.problem.Severity = warning.Major
-			gateways[gateway], outages = o, append(outages, o)
-		}
-		of[id] = gateways[gateway]
-	}
-
-	for o, sample := range []Sample{f.Fleet.Unfit, f.Fleet.Stale} {
-		outages[o].unnamed = max(sample.Total-int64(len(sample.Devices)), 0)
-		for id, fault := range sample.Devices {
-			if of[id] == nil {
-				of[id] = outages[o]
-			}
-			if _, known := of[id].faults[id]; !known {
-				of[id].faults[id] = fault
-			}
-		}
-	}
-
+	known := f.Fleet.outages()
+	all := append(slices.Collect(maps.Values(known.gateways)), known.unfit, known.stale)
 	for i := range f.Rules {
-		r := &f.Rules[i]
-		own := newOutage("device", "ruleLacksValues", "rule "+r.Name, "The rule gets no usable values from %s", "Compare the rule's fields with the newest messages.")
-		if !r.watchesDevices() {
-			own.noun = "key"
-		}
-		outages = append(outages, own)
-
-		for _, lost := range r.lostDevices() {
-			var o *outage
-			switch {
-			case !r.watchesDevices():
-				o = own
-			case of[lost.Key].explains(r, lost):
-				o = of[lost.Key]
-			case lost.Reason == alarm.LossSilent:
-				o = stale
-			default: // the device sends, and its type is content, so the fault may be the rule's
-				o = own
-			}
-			o.addLoss(r, lost)
-		}
+		all = append(all, known.addRule(&f.Rules[i]))
 	}
 
-	for _, o := range outages {
+	for _, o := range all {
 		if len(o.faults) > 0 || o.unnamed > 0 {
 			list = append(list, o.entry())
 		}
@@ -142,15 +137,82 @@ func (f *Facts) ofDevices() (list []problemapi.Entry) {
 	return list
 }
 
-// explains reports whether the outage is why a rule misses a device. o may be nil.
-func (o *outage) explains(r *Rule, lost alarm.LostDevice) bool {
-	if o == nil {
-		return false
+func (f *Fleet) outages() outages {
+	all := outages{
+		unfit:    newOutage("device", "unfitReadings", "devices", "The newest readings of %s are unfit", "Check the sensors, or the ranges and drivers of their type."),
+		stale:    newOutage("device", "staleValues", "devices", "The values of %s are stale", "Check the power and the connection of each device, or disable a device that is out of use."),
+		gateways: map[string]*outage{}, of: map[string]*outage{},
 	}
 
-	// A device that still sends may have one broken field, and lack another one that the rule reads.
-	isRead := func(field string) bool { return strings.Contains(strings.ToLower(r.When), strings.ToLower(field)) }
-	return lost.Reason == alarm.LossSilent || slices.ContainsFunc(o.faults[lost.Key].Fields, isRead)
+	for gateway, sensors := range f.Offline {
+		o := newOutage("sensor", gatewayOffline, "gateway "+gateway, "The gateway is offline with %s behind it", "Check the gateway's power and network.")
+		o.problem.Severity, o.unnamed = warning.Major, sensors
+		all.gateways[gateway], all.of[gateway] = o, o
+	}
+	for id, gateway := range f.GatewayOf {
+		all.of[id] = all.gateways[gateway]
+	}
+
+	// An unfit value that has also become stale counts as unfit.
+	all.addSample(all.unfit, f.Unfit)
+	all.addSample(all.stale, f.Stale)
+	return all
+}
+
+// addSample adds the devices of a sample to an outage, unless they have one.
+func (all outages) addSample(o *outage, sample Sample) {
+	o.unnamed = max(sample.Total-int64(len(sample.Devices)), 0)
+	for id, fault := range sample.Devices {
+		if all.of[id] == nil {
+			all.of[id] = o
+		}
+		if _, known := all.of[id].faults[id]; !known {
+			all.of[id].faults[id] = fault
+		}
+	}
+}
+
+// addRule adds a rule's lost devices to the outages that explain them, and returns an outage of the others.
+func (all outages) addRule(r *Rule) *outage {
+	own := newOutage("device", "ruleLacksValues", "rule "+r.Name, "The rule gets no usable values from %s", "Compare the rule's fields with the newest messages.")
+	if !r.watchesDevices() {
+		own.noun = "key"
+	}
+
+	oldest := own
+	for _, lost := range r.lostDevices() {
+		o := all.of[lost.Key]
+		isSilent := lost.Reason == alarm.LossSilent
+
+		switch {
+		case !r.watchesDevices():
+			o = own
+		case o != nil && (o.problem.Code == gatewayOffline || r.reads(o.faults[lost.Key].Fields)):
+		case isSilent: // whatever its last readings were
+			o = all.stale
+		default: // the device sends, and its type has no complaint about the rule's fields
+			o = own
+		}
+
+		o.addLoss(r, lost)
+		oldest = o
+	}
+
+	// The rule only counts its older losses. Offline gateways explain as many as they have further sensors.
+	rest := r.unnamedLosses()
+	for _, gateway := range all.gateways {
+		rest -= max(gateway.unnamed-int64(len(gateway.faults)), 0)
+	}
+	if oldest.problem.Code == gatewayOffline {
+		oldest = own
+	}
+	oldest.unnamed = max(oldest.unnamed, rest)
+	return own
+}
+
+// reads reports whether the rule's condition names one of some fields.
+func (r *Rule) reads(fields []string) bool {
+	return slices.ContainsFunc(fields, func(field string) bool { return strings.Contains(strings.ToLower(r.When), strings.ToLower(field)) })
 }
 
 // addLoss notes that a rule misses a device, and so may miss an alarm.
@@ -170,12 +232,15 @@ func (o *outage) entry() problemapi.Entry {
 	ids := slices.Sorted(maps.Keys(o.faults))
 	e := problemapi.Entry{Problem: o.problem}
 	e.Affected = int64(len(ids)) + o.unnamed
-	if o.noun != "key" {
+	switch {
+	case e.Code == gatewayOffline: // its sensors turn stale one by one, which makes nothing worse
+		e.Affected = o.unnamed
+	case o.noun != "key":
 		e.Devices = ids[:min(len(ids), problemapi.MaxDevices)]
 	}
 
 	who := plural.Count(e.Affected, o.noun)
-	if e.Affected == 1 && len(ids) == 1 {
+	if e.Affected == 1 && len(e.Devices) == 1 {
 		who = o.noun + " " + ids[0]
 	}
 	e.Message = fmt.Sprintf(e.Message, who)

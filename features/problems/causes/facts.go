@@ -23,7 +23,9 @@ type Facts struct {
 	AlarmSinks []string
 	History    []HistoryProblem
 	Refusals   []api.RefusedSignIn // the newest first
-	Fleet      Fleet
+	// Strangers has the names in Refusals that no device has.
+	Strangers map[string]bool
+	Fleet     Fleet
 }
 
 // Pipeline is the part of a pipeline's status that matters here. Like the next types, it decodes the JSON of
@@ -38,6 +40,7 @@ type Rule struct {
 	Name     string
 	Key      string
 	When     string
+	NoData   string
 	Coverage *alarm.Coverage
 	Problems []warning.Problem
 }

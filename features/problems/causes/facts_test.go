@@ -30,7 +30,7 @@ func sample(ids ...string) Sample {
 }
 
 func blindRule(name string, reason alarm.Loss, ids ...string) Rule {
-	r := Rule{Name: name, When: "T > 3", Coverage: &alarm.Coverage{Blind: true}}
+	r := Rule{Name: name, When: "T > 3", Coverage: &alarm.Coverage{Blind: true, Lost: len(ids)}}
 	for _, id := range ids {
 		r.Coverage.LostDevices = append(r.Coverage.LostDevices, alarm.LostDevice{Key: id, Reason: reason})
 	}
@@ -82,9 +82,9 @@ func TestEachCauseIsListedOnce(t *testing.T) {
 		},
 		{
 			name:  "a stopped gateway, and another dead sensor",
-			facts: Facts{Fleet: Fleet{Stale: sample("s1", "s2", "far"), Offline: map[string]string{"s1": "gw", "s2": "gw"}}, Rules: []Rule{blindRule("leak", alarm.LossSilent, "s1")}},
+			facts: Facts{Fleet: Fleet{Stale: sample("s1", "s2", "far"), Offline: map[string]int64{"gw": 4}, GatewayOf: map[string]string{"s1": "gw", "s2": "gw"}}, Rules: []Rule{blindRule("leak", alarm.LossSilent, "s1", "gw")}},
 			want: []string{
-				"major gatewayOffline gateway gw: The gateway is offline, and the values of 2 sensors are missing, so rule leak is blind.",
+				"major gatewayOffline gateway gw: The gateway is offline with 4 sensors behind it, so rule leak is blind.",
 				"minor staleValues devices: The values of device far are stale.",
 			},
 		},
@@ -102,6 +102,30 @@ func TestEachCauseIsListedOnce(t *testing.T) {
 			want:  []string{"major unreadableRecords pipeline a: It is bad.", "major unreadableRecords pipeline c: It is bad."},
 		},
 		{
+			name:  "silence after an unfit value of another field",
+			facts: Facts{Fleet: Fleet{Unfit: sample("s1")}, Rules: []Rule{{Name: "leak", When: "leak", Coverage: blindRule("", alarm.LossSilent, "s1").Coverage}}},
+			want: []string{
+				"major staleValues devices: The values of device s1 are stale, so rule leak is blind.",
+				"minor unfitReadings devices: The newest readings of device s1 are unfit.",
+			},
+		},
+		{
+			name: "more losses than a rule names",
+			facts: Facts{
+				Fleet: Fleet{Offline: map[string]int64{"gw": 200}},
+				Rules: []Rule{{Name: "leak", Coverage: &alarm.Coverage{Lost: 230, LostDevices: []alarm.LostDevice{{Key: "far", Reason: alarm.LossSilent}}}}},
+			},
+			want: []string{
+				"major staleValues devices: The values of 30 devices are stale.",
+				"major gatewayOffline gateway gw: The gateway is offline with 200 sensors behind it.",
+			},
+		},
+		{
+			name:  "an invented name",
+			facts: Facts{Strangers: map[string]bool{"x": true}, Refusals: []api.RefusedSignIn{{Device: "x", Time: ago(0), Reason: "no such device"}}},
+			want:  []string{"minor clientsRejected clients: The hub rejected client x: no such device."},
+		},
+		{
 			name:  "a renamed field",
 			facts: Facts{Rules: []Rule{blindRule("leak", alarm.LossMissing, "s1", "s2")}},
 			want:  []string{"major ruleLacksValues rule leak: The rule gets no usable values from 2 devices, so it is blind."},
@@ -110,7 +134,7 @@ func TestEachCauseIsListedOnce(t *testing.T) {
 			name: "sinks",
 			facts: Facts{AlarmSinks: []string{"mail"}, Nodes: []NodeHealth{node("a", down("sink db", "it is down; try later"))}, Sinks: []Sink{
 				{Name: "db", DeadLetters: 1}, {Name: "mail", Paused: true, Lag: 1}, {Name: "archive", Paused: true, Lag: 1}, {Name: "hook", DeadLetters: 2},
-				{Name: "retried", DeadLetters: 2, Retry: &definition.Retry{Finished: ago(0), RetryCounts: definition.RetryCounts{Delivered: 2}}},
+				{Name: "retried", Retry: &definition.Retry{Finished: ago(0), RetryCounts: definition.RetryCounts{Delivered: 2}}},
 			}},
 			want: []string{
 				"major sinkFailing sink db: It is down.",

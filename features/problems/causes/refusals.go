@@ -26,7 +26,7 @@ func (f *Facts) ofRefusals() (list []problemapi.Entry) {
 	var devices, others, denied []api.RefusedSignIn
 	for _, r := range f.Refusals {
 		age := f.Now.Sub(r.Time)
-		isDevice := r.Device != "" && !strings.HasPrefix(r.Device, "login ")
+		isDevice := r.Device != "" && !strings.HasPrefix(r.Device, "login ") && !f.Strangers[r.Device]
 
 		switch {
 		case r.Resolved, age >= deviceRetry:
@@ -75,7 +75,7 @@ func clientOf(r *api.RefusedSignIn) string {
 // rejection describes refusals. format has one verb for the clients.
 func rejection(code, subject, format, noun string, refusals []api.RefusedSignIn) problemapi.Entry {
 	p := warning.Problem{Code: code, Subject: subject, Severity: warning.Minor, Affected: int64(len(refusals))}
-	p.Action = "Run 'gemello refusals' for the reasons and their remedies."
+	p.Action = "Run 'gemello refusals ID' for the reason and its remedy."
 	p.Message = fmt.Sprintf(format, plural.Count(len(refusals), noun)) + "."
 
 	if only := &refusals[0]; len(refusals) == 1 {

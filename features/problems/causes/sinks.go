@@ -15,7 +15,7 @@ type Sink struct {
 	Name, Kind  string
 	Paused      bool
 	Lag         int64
-	DeadLetters int64
+	DeadLetters int64 // since the last retry, or since the nodes started
 	Retry       *definition.Retry
 }
 
@@ -60,8 +60,5 @@ func (s *Sink) undelivered() int64 {
 	case s.Retry.Running() != "":
 		return 0
 	}
-
-	// The count of dead letters begins again when a node starts, but the result of the retry stays.
-	settled := s.Retry.Delivered + s.Retry.Skipped + s.Retry.Expired
-	return max(s.DeadLetters-settled, s.Retry.Rejected)
+	return s.DeadLetters + s.Retry.Rejected
 }

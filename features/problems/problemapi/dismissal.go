@@ -35,7 +35,7 @@ func (d *Dismissal) Covers(e *Entry) bool {
 		return false
 	case e.Events > d.Events && e.Events >= 2*d.Events:
 		return false
-	case len(d.Devices) == MaxDevices: // the IDs are only a sample, so the count decides
+	case int64(len(d.Devices)) < d.Affected: // the IDs are only a sample, so the count decides
 		return true
 	}
 
