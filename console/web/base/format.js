@@ -30,6 +30,9 @@ export const localZone = () => new Intl.DateTimeFormat('en-US', { timeZoneName: 
 /** The short name of the chosen time zone. */
 export const zoneName = () => pageZone.value?.name ?? (utc.value ? 'UTC' : localZone());
 
+/** The name of the chosen time zone for a field that takes any date. A short name is right only for half of the year. */
+export const fullZoneName = () => pageZone.value?.name ?? (utc.value ? 'UTC' : Intl.DateTimeFormat().resolvedOptions().timeZone);
+
 /** The date and time in the chosen time zone, such as 2026-11-24T09:27:48.300; '' if t is not a time. @param {Instant} t */
 export function wall(t) {
   const at = ms(t), shifted = new Date(at + zoneOffset(at));

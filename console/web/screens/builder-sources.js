@@ -46,11 +46,9 @@ async function recordFields(topic, signal) {
 async function importedFields(signal) {
   const body = { query: `SELECT TOP ${SAMPLE} * FROM devices`, from: 'start', by: 'measured' };
   const { rows } = await call('POST', 'sql', { body, signal, reads: true });
-  const isNumber = (/** @type {{ values: Set<unknown> }} */ f) =>
-    typeof [...f.values][0] === 'number';
-  return [...fields(rows).values()]
-    .filter((f) => isNumber(f) && f.path[0] !== 'PartitionId')
-    .map(({ path }) => ({ path, type: 'number' }));
+  // A reading has the fields that it would give a twin as latest values.
+  const twins = rows.map((/** @type {unknown} */ latest) => ({ latest }));
+  return deviceFields(twins).filter((f) => f.type === 'number' && f.path[0] !== 'PartitionId');
 }
 
 /** Returns a path in a twin as a form has it. @param {string[]} path */

@@ -20,9 +20,18 @@ import { TIME, cell } from './sql-columns.js';
 /** The most alarms that the node lists at once. */
 const MOST_ALARMS = 1000;
 
+/** Writes 159.26000000000022 as 159.26, and leaves other numbers as they are. @param {number} n */
+function withoutNoise(n) {
+  const short = Number(n.toFixed(6));
+  const isLong = n !== Number(n.toPrecision(12));
+  const isNear = Math.abs(n - short) < Math.min(Math.abs(n) * 1e-8, 1e-7);
+  return isLong && isNear ? short : n;
+}
+
 /** @param {unknown} value */
 function csvCell(value) {
   if (value === null || value === undefined) return '';
+  if (typeof value === 'number') return String(withoutNoise(value));
   const text = typeof value === 'object' ? JSON.stringify(value) : String(value);
   // A device must not be able to make a spreadsheet run a formula.
   const formula = /^[=+\-@\t\r\n]/.test(text) && !/^[+-](\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i.test(text);
@@ -93,16 +102,12 @@ function rowsTable({ columns = [], rows = [], periods }) {
       }),
     ),
   };
-  // A column with the end of December would read as January.
+  // A column with the end of December would read as January, so the start comes before it.
   if (periods) {
     const starts = rows.map((_, i) => periods.bounds[i]?.[0]);
     const isStart = rows.every((row, i) => ms(String(cell(row, periods.column))) === starts[i]);
-    if (!isStart)
-      addColumn(
-        table,
-        zoned('period from'),
-        starts.map((t) => t && timeCell(t)),
-      );
+    const cells = starts.map((t) => t && timeCell(t));
+    if (!isStart) addColumn(table, zoned('period from'), cells, columns.indexOf(periods.column));
   }
   const earlier = rows.map((row) => Object(row.$compared));
   for (const name of columns.filter((name) => earlier.some((row) => Object.hasOwn(row, name))))
@@ -127,10 +132,11 @@ function rowsTable({ columns = [], rows = [], periods }) {
   return table;
 }
 
-/** @param {Table} table @param {string} name @param {unknown[]} values */
-function addColumn(table, name, values) {
-  table.head.push(name);
-  for (const [i, row] of table.rows.entries()) row.push(values[i] === '' ? null : values[i]);
+/** @param {Table} table @param {string} name @param {unknown[]} values @param {number} [at] its index */
+function addColumn(table, name, values, at = table.head.length) {
+  table.head.splice(at, 0, name);
+  for (const [i, row] of table.rows.entries())
+    row.splice(at, 0, values[i] === '' ? null : values[i]);
 }
 
 /** Reads the active alarms of a panel once. @param {Panel} panel @param {Result} result @returns {Promise<import('./shared-alarms.js').Page>} */

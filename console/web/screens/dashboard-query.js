@@ -271,12 +271,15 @@ export function queryOf(kind, form) {
   const conditions = filters
     .filter((f) => !afterStep.includes(f))
     .map((f) => condition(f, dialect));
-  /** @param {string} how a key of `aggregates` @param {Path} path */
-  function calculated(how, path) {
+  /** @param {Path} path */
+  function number(path) {
     const cast =
       !latest && kind !== 'states' && form.cast?.some((other) => label(other) === label(path));
-    return `${how === 'last' ? 'LASTVALUE' : how.toUpperCase()}(${cast ? `TRY_CAST(${dialect.field(path)} AS float)` : dialect.field(path)})`;
+    return cast ? `TRY_CAST(${dialect.field(path)} AS float)` : dialect.field(path);
   }
+  /** @param {string} how a key of `aggregates` @param {Path} path */
+  const calculated = (how, path) =>
+    `${how === 'last' ? 'LASTVALUE' : how.toUpperCase()}(${number(path)})`;
   let top = '',
     order = '';
 
@@ -327,7 +330,7 @@ export function queryOf(kind, form) {
     : conditions;
   const table = source === 'topic' ? bracketed(form.topic) : 'devices';
   const text = [
-    meters?.text(calculated(aggregate, subject), conditions),
+    meters?.text(number(subject), conditions),
     `SELECT ${top}${columns.join(', ')}`,
     `FROM ${meters ? 'meters' : table}`,
     where.length > 0 && `WHERE ${where.join(' AND ')}`,

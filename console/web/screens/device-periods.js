@@ -2,7 +2,7 @@
 
 import { call, get, now, path } from '../base/api.js';
 import { sentence } from '../base/editor.js';
-import { PAST_TIMES, count, iso, json, pastTime, zoneName } from '../base/format.js';
+import { PAST_TIMES, count, fullZoneName, iso, json, pastTime } from '../base/format.js';
 import { draw, h, keep } from '../base/nodes.js';
 import { badge, command, operand, problem, said, time } from '../base/parts.js';
 import { may } from '../base/rights.js';
@@ -83,7 +83,7 @@ function askToBackdate({ id, module, signal, twin }, tag, done) {
           Object.keys(twin?.tags ?? {}).map((value) => h('option', { value })),
         ),
         field('Value', { name: 'value', placeholder: 'JSON or text; null removes the tag' }),
-        field(`Since (${zoneName()})`, {
+        field(`Since (${fullZoneName()})`, {
           name: 'since',
           placeholder: 'YYYY-MM-DD or YYYY-MM-DD hh:mm',
           title: PAST_TIMES,

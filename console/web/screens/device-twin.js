@@ -97,8 +97,8 @@ export function table(ctx, past) {
     [fresh.path, fresh.value] = ['', ''];
     ctx.redraw();
     focus('.twin .add input');
-  } }, h('select', { 'aria-label': 'Kind', value: fresh.section, change: (e) => { fresh.section = e.currentTarget.value; } }, h('option', { value: 'properties.desired' }, 'Desired property'), h('option', { value: 'tags' }, 'Tag')),
-  h('input', { 'aria-label': 'Name', placeholder: 'Name, such as net.rate', required: true, autocomplete: 'off', spellcheck: 'false', value: fresh.path, input: (e) => { fresh.path = e.currentTarget.value; ctx.redraw(); } }),
+  } }, h('select', { 'aria-label': 'Kind', value: fresh.section, change: (e) => { fresh.section = e.currentTarget.value; ctx.redraw(); } }, h('option', { value: 'properties.desired' }, 'Desired property'), h('option', { value: 'tags' }, 'Tag')),
+  h('input', { 'aria-label': 'Name', placeholder: `Name, such as ${fresh.section === 'tags' ? 'site' : 'net.rate'}`, required: true, autocomplete: 'off', spellcheck: 'false', value: fresh.path, input: (e) => { fresh.path = e.currentTarget.value; ctx.redraw(); } }),
   h('input', { 'aria-label': 'Value', placeholder: 'Value (JSON or text)', required: true, autocomplete: 'off', spellcheck: 'false', value: fresh.value, input: (e) => { fresh.value = e.currentTarget.value; ctx.redraw(); } }),
   h('button', { type: 'submit' }, 'Add'));
 

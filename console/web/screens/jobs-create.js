@@ -5,7 +5,7 @@
 import { amend, go, href } from '../base/address.js';
 import { call, path } from '../base/api.js';
 import { editor } from '../base/editor.js';
-import { count, fromWall, iso, json, wall, zoneName } from '../base/format.js';
+import { count, fromWall, fullZoneName, iso, json, wall } from '../base/format.js';
 import { deviceName } from '../base/labels.js';
 import { h } from '../base/nodes.js';
 import { command, confirm, presence, problem, said } from '../base/parts.js';
@@ -109,7 +109,7 @@ export function create(page, place, signal) {
             ['method', 'message'].includes(form.type) && h('div', { class: 'pair', key: 'topics' }, field('topic', 'MQTT topic (optional)', { placeholder: 'cmnd/{{deviceId}}/POWER' }),
               form.type === 'method' && field('response', 'MQTT response topic', { placeholder: 'stat/{{deviceId}}/RESULT' })),
             h('div', { class: 'four' }, field('halt', 'Failure threshold (% of devices)', { type: 'number', min: 0, max: 100 }), field('rate', 'Rate limit (devices per second)', { type: 'number', min: 0, placeholder: 'No limit' }),
-              field('limit', 'Maximum run time (minutes)', { type: 'number', min: 1 }), field('start', `Start time (${zoneName()})`, { placeholder: 'Now' })),
+              field('limit', 'Maximum run time (minutes)', { type: 'number', min: 1 }), field('start', `Start time (${fullZoneName()})`, { placeholder: 'Now' })),
             h('div', { class: 'end' }, wrong && h('small', {}, wrong),
               h('button', { class: 'go', type: 'submit', disabled: busy || wrong !== '' || !touched?.all }, form.type === 'method' ? 'Invoke on ' : form.type === 'message' ? 'Send to ' : 'Update ', touched ? things(touched) : 'devices'))),
           refused ? problem(refused) : null,

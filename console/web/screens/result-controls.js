@@ -1,7 +1,7 @@
 // The controls above the result chart: what to chart, and for which time range.
 
 import { now } from '../base/api.js';
-import { PAST_TIMES, pastTime, wall, zoneName } from '../base/format.js';
+import { PAST_TIMES, fullZoneName, pastTime, wall } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { NONE, fixed, isNumber, presets, statistics } from './result-choice.js';
 import { inWords } from './result-names.js';
@@ -128,7 +128,7 @@ export function rangeFields({ from, to }) {
         },
       }),
     );
-  return [field(`From (${zoneName()})`, 'from', from), field('To', 'to', to)];
+  return [field(`From (${fullZoneName()})`, 'from', from), field('To', 'to', to)];
 }
 
 /** Returns the range in a form with rangeFields. If the range is invalid, it shows why and returns null. @param {HTMLFormElement} form */

@@ -6,7 +6,7 @@
 
 import { now } from '../base/api.js';
 import { amend, href } from '../base/address.js';
-import { PAST_TIMES, clock, count, counted, duration, iso, ms, pastTime, wall, when, zoneName } from '../base/format.js';
+import { PAST_TIMES, clock, count, counted, duration, fullZoneName, iso, ms, pastTime, wall, when } from '../base/format.js';
 import { editor } from '../base/editor.js';
 import { keys } from '../base/keys.js';
 import { deviceText } from '../base/labels.js';
@@ -204,7 +204,7 @@ export function records(page, place, signal, o) {
     return [
       h('select', { 'aria-label': 'Records to show', value: live() ? String(state.last) : 'at', change },
         [[String(LAST), 'Live, last 1,000'], ['2000', 'Live, last 2,000'], ['10000', 'Live, last 10,000'], ['at', 'From a start time']].map(([value, text]) => h('option', { value }, text))),
-      !live() && h('input', { title: PAST_TIMES, autocomplete: 'off', 'aria-label': `Start time (${zoneName()})`, value: wall(state.at).slice(0, 19), change: at }),
+      !live() && h('input', { title: PAST_TIMES, autocomplete: 'off', 'aria-label': `Start time (${fullZoneName()})`, value: wall(state.at).slice(0, 19), change: at }),
     ];
   }
   function found() {

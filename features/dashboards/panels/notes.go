@@ -38,7 +38,7 @@ func lacksMeters(m *rows.Member) bool {
 
 // incomplete records that a row lacks a meter. period may be empty.
 func (n *notes) incomplete(period windows.Span) {
-	w := warning.Coded{Code: doubts.IncompleteRows, Message: "a meter lacks readings, so the values that include it may be too low; group by device to see which"}
+	w := warning.Coded{Code: doubts.IncompleteRows, Message: "a meter lacks readings, so the values that include it may be wrong; group by device to see which"}
 	if !slices.Contains(n.Warnings, w) {
 		n.warn(w)
 	}

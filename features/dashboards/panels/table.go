@@ -102,7 +102,7 @@ func (t *table) noteLimits(more bool) {
 	case t.bytes > maxRowBytes:
 		n.cut("the panel shows only the first %d rows, because its limit is %d KiB; select fewer columns", len(t.rows), maxRowBytes>>10)
 	case more:
-		n.cut("the panel shows only the first %d rows; use TOP with ORDER BY to choose the rows", maxRows)
+		n.cut("the panel shows only the first %d rows; choose a shorter range, longer periods or a filter", maxRows)
 	}
 }
 

@@ -1,7 +1,8 @@
 // A property manager's report: the consumption of meters, built by clicking, on a phone and on paper.
 import { deepEqual, equal, match, ok } from 'node:assert/strict';
-import { accessible, inPage, test, visit } from '../console.js';
-import { eventually } from '../mock.js';
+import { readFileSync } from 'node:fs';
+import { accessible, go, inPage, test, visit } from '../console.js';
+import { eventually, until } from '../mock.js';
 import { own } from '../own.js';
 import { visitAs } from '../users.js';
 
@@ -204,6 +205,124 @@ test('the period in which a meter stops is marked, but not that of a meter that 
     );
     deepEqual(marked, [['daily 19'], ['daily 19'], ['daily 19']]);
   });
+});
+
+/** Imports a daily reading at 07:00 from the December before last year until March. Each step is 10.1 kWh. */
+async function dailyMeter(hub, deviceId, { skips = () => false, extra = [] } = {}) {
+  await hub.call('PUT', `devices/${deviceId}`, {});
+  const tags = { tenant: 'Albers' };
+  await hub.call('PATCH', `twins/${deviceId}/periods`, { since: 'start', tags });
+
+  const readings = Array.from({ length: 99 }, (_, day) => ({
+    deviceId,
+    time: new Date(Number(midnight(-1, day + 17)) + 7 * 3_600_000),
+    body: { energy: 5000 + day * 10.1 },
+  })).filter((reading) => !skips(reading.time));
+  for (const [time, energy] of extra) readings.push({ deviceId, time, body: { energy } });
+  await hub.call('POST', 'history/import', { name: `${deviceId}.csv`, readings });
+}
+
+/** Returns the rows of a consumption table as texts, with a ! if they are marked, and its warnings. */
+async function consumption(hub, choices, from, to) {
+  const panel = await inPage(async (load, choices) => {
+    const { newForm, withForm } = await load('screens/dashboard-query.js');
+    const form = { aggregate: 'increase', field: ['energy'], measured: true, ...choices };
+    return withForm({ kind: 'table' }, newForm(form));
+  }, choices);
+
+  const request = { dashboard: { timeZone: 'Asia/Tokyo', panels: [panel] }, from, to };
+  const { rows, warnings = [] } = await until(
+    async () => (await hub.call('POST', 'dashboard-preview', request)).panels[0].result,
+    'the result',
+  );
+  const text = ({ tenant, energy, $missing }) =>
+    [tenant, energy?.toFixed(1), $missing && '!'].filter(Boolean).join(' ');
+  return [...rows.map(text), ...warnings.map((w) => w.code)];
+}
+
+const TENANT = ['$twin', 'tags', 'tenant'];
+const monthly = { period: 'month' };
+const evening = (month, day) => new Date(Number(midnight(month, day)) + 20 * 3_600_000);
+
+test('a spike counts in no range, wherever the range ends', async (t) => {
+  const hub = await own(t);
+  const extra = [evening(0, 15), evening(0, 31)].map((time) => [time, 99_999.9]);
+  await dailyMeter(hub, 'm', { extra });
+
+  deepEqual(await consumption(hub, {}, midnight(0), midnight(1)), ['313.1']);
+  deepEqual(await consumption(hub, {}, midnight(1), midnight(1, 11)), ['101.0']);
+  deepEqual(await consumption(hub, monthly, midnight(0), midnight(1, 11)), ['313.1', '101.0']);
+});
+
+test('a small spike marks the period that takes it back, and a real jump counts', async (t) => {
+  const hub = await own(t);
+  await dailyMeter(hub, 'small', { extra: [[evening(0, 31), 5800]] });
+  const small = await consumption(hub, monthly, midnight(0), midnight(1, 11));
+  match(small[1], /^-.* !$/);
+
+  const extra = [
+    [evening(1, 1), 9000],
+    [evening(1, 2), 9010],
+  ];
+  await dailyMeter(hub, 'real', { skips: (time) => time > midnight(1), extra });
+  const filters = [{ field: ['deviceId'], type: 'text', test: '=', value: 'real' }];
+  deepEqual(await consumption(hub, { filters }, midnight(1), midnight(1, 3)), ['3555.5']);
+});
+
+test('a change of tenant in the middle of a month leaves nothing incomplete', async (t) => {
+  const hub = await own(t);
+  await dailyMeter(hub, 'm');
+  await hub.call('PATCH', 'twins/m/periods', { since: midnight(0, 11), tags: { tenant: 'Novak' } });
+  const range = [midnight(0), midnight(1, 11)];
+
+  deepEqual(await consumption(hub, { ...monthly, by: TENANT }, ...range), [
+    'Albers 101.0',
+    'Novak 212.1',
+    'Novak 101.0',
+  ]);
+  const filters = [{ field: TENANT, type: 'text', test: '<>', value: 'nobody' }];
+  deepEqual(await consumption(hub, { filters }, ...range), ['414.1']);
+});
+
+test('the months on both sides of a gap are marked, also in a range of their own', async (t) => {
+  const hub = await own(t);
+  await dailyMeter(hub, 'm', { skips: (time) => time > midnight(0, 21) && time < midnight(1, 6) });
+  const end = midnight(1, 21);
+
+  deepEqual(await consumption(hub, { ...monthly, by: TENANT }, midnight(0), end), [
+    'Albers 202.0 !',
+    'Albers 313.1 !',
+    'incompleteRows',
+  ]);
+  deepEqual(await consumption(hub, {}, midnight(1), end), ['313.1 !', 'incompleteRows']);
+  deepEqual(await consumption(hub, {}, midnight(0), end), ['515.1']);
+});
+
+test('an imported field needs no device type, and its CSV file begins with the month', async (t) => {
+  const hub = await own(t);
+  await dailyMeter(hub, 'm');
+  await hub.call('PUT', 'dashboards/heat', { audience: ['everyone'], panels: [] });
+  const page = await visit('#/dashboards/heat', { zone: 'Asia/Tokyo' }, hub);
+  await addPanel(page, 'Table', {
+    Field: 'energy',
+    Period: 'Month',
+    'Time range of the dashboard': 'Last year',
+  });
+  await page.getByText(`January ${YEAR}`).first().waitFor();
+
+  const [download] = await Promise.all([
+    page.waitForEvent('download'),
+    page.getByRole('button', { name: /^Download CSV/ }).click(),
+  ]);
+  const lines = readFileSync(await download.path(), 'utf8')
+    .slice(1)
+    .split('\r\n');
+  match(lines[0], /^period from \(Asia\/Tokyo\),time \(Asia\/Tokyo\),/);
+  match(lines[1], new RegExp(`^${YEAR}-01-01 00:00:00,${YEAR}-02-01 00:00:00,(m,)?313\\.1,`));
+
+  await go(page, '#/devices/m');
+  await button(page, 'Backdate a tag').click();
+  await page.getByLabel('Since (Asia/Tokyo)').waitFor();
 });
 
 test('panels of any sizes fill a rectangle, and a full grid stays as it is', async () => {

@@ -166,7 +166,7 @@ test('last month has the days of the dashboard’s zone, and each panel has a CS
   await button(page, 'Fixed').click();
   equal(await page.getByLabel('From (Asia/Tokyo)').inputValue(), day(first).replace(' ', 'T'));
   await go(page, '#/devices/front?from=2026-01-01T00:00:00Z&to=2026-01-02T00:00:00Z');
-  equal(await page.getByLabel(/^From \(E[SD]T\)/).inputValue(), '2025-12-31T19:00:00');
+  equal(await page.getByLabel('From (America/New_York)').inputValue(), '2025-12-31T19:00:00');
 });
 
 test('times follow a zone across the changes of its clocks', async () => {
