@@ -17,8 +17,15 @@ export const MISSING =
 const SILENT =
   'DATEDIFF(day, MAX(CASE WHEN step IS NOT NULL THEN System.Timestamp() END), MAX(System.Timestamp()))';
 
-/** Meters are read at any interval, so a meter has stopped if it is silent for twice its own interval. */
-const STOPPED = `${SILENT} * (COUNT(step) + 1) > 2 * COUNT(*) AND COUNT(step) > 1`;
+/**
+ * Meters are read at any interval, so a meter has stopped if it is silent for twice its own interval.
+ * The last day may not be over yet, and a weekend without readings is no stop.
+ */
+const STOPPED = `${SILENT} > 2 AND (${SILENT} - 1) * 86400 >= 2 * LASTVALUE(usual)`;
+
+/** A meter's first reading comes more than its usual interval after the start of the period. */
+const BEGINS_LATE =
+  'DATEDIFF(second, System.WindowStart(), MIN(firstAt)) > COALESCE(LASTVALUE(usual), 0)';
 
 /** A period takes back a spike that an earlier period has counted. */
 const TAKES_BACK = 'MIN(step) + MAX(step) < 0';
@@ -44,6 +51,13 @@ const IS_SPIKE = [
 /** How many readings show what a meter usually counts. For monthly readings, that is a year. */
 const USUAL_READINGS = 12;
 
+/** The mean seconds between a meter's latest readings, whichever periods they are in. A new meter has few. */
+const USUAL_INTERVAL = `COALESCE(${[
+  `DATEDIFF(second, olderAt, System.Timestamp()) / ${USUAL_READINGS}`,
+  'DATEDIFF(second, earlierAt, System.Timestamp()) / 2',
+  'DATEDIFF(second, lastAt, System.Timestamp())',
+].join(', ')})`;
+
 /** A reading at the very moment of a handover ends the time of the old tenant, as it ends a window. */
 const JUST_BEFORE = 'DATEADD(microsecond, -1, $time)';
 
@@ -62,7 +76,7 @@ const step = (name, lines) => `${name} AS (\n  ${lines.join('\n  ')}\n)`;
 
 /** The columns that tell the rows of a step apart: `all` of them, and those without tags, which identify a `meter`. @typedef {{ all: string[], meter: string[] }} Keys */
 
-/** Returns the steps that leave out spikes, and give each reading the times of the two before it. @param {Form} form @param {Keys} keys */
+/** Returns the steps that leave out spikes, and give each reading the times of earlier ones. @param {Form} form @param {Keys} keys */
 function readingSteps(form, { all, meter }) {
   const over = `PARTITION BY ${meter.join(', ')} LIMIT DURATION(day, ${gapOf(form)})`;
   const isTrusted = `${oneIf(IS_SPIKE)} = 0`;
@@ -80,7 +94,8 @@ function readingSteps(form, { all, meter }) {
     step('timed', [
       `SELECT ${all.join(', ')}, reading,`,
       `  LAG(System.Timestamp()) OVER (${over}) AS lastAt,`,
-      `  LAG(System.Timestamp(), 2) OVER (${over}) AS earlierAt`,
+      `  LAG(System.Timestamp(), 2) OVER (${over}) AS earlierAt,`,
+      `  LAG(System.Timestamp(), ${USUAL_READINGS}) OVER (${over}) AS olderAt`,
       'FROM trusted',
     ]),
   ];
@@ -101,6 +116,8 @@ function periodSteps(form, { all }, name) {
     step('steps', [
       `SELECT ${all.join(', ')}, INCREASE(reading) AS step,`,
       `  LASTVALUE(System.Timestamp()) AS readAt,`,
+      `  LASTVALUE(${USUAL_INTERVAL}) AS usual,`,
+      '  MIN(CASE WHEN lastAt IS NULL THEN System.Timestamp() END) AS firstAt,',
       `  MIN(CASE WHEN ${ENDS_GAP} THEN lastAt END) AS gapFrom`,
       `FROM timed GROUP BY ${all.join(', ')}, TumblingWindow(${unit}, 1)`,
       `HOLD Duration(day, ${gapOf(form)})`,
@@ -108,7 +125,7 @@ function periodSteps(form, { all }, name) {
     step(name, [
       `SELECT ${all.join(', ')}, SUM(step) AS used, MAX(readAt) AS readAt,`,
       `  ${oneIf(STOPPED)} AS stopped,`,
-      `  ${oneIf(`${resumed} OR ${TAKES_BACK}`)} AS shifted`,
+      `  ${oneIf(`${BEGINS_LATE} OR ${resumed} OR ${TAKES_BACK}`)} AS shifted`,
       `FROM steps GROUP BY ${[...all, ...periods].join(', ')}`,
     ]),
   ];

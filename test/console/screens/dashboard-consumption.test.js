@@ -298,6 +298,64 @@ test('the months on both sides of a gap are marked, also in a range of their own
   deepEqual(await consumption(hub, {}, midnight(0), end), ['515.1']);
 });
 
+const only = (value) => [{ field: ['deviceId'], type: 'text', test: '=', value }];
+
+test('a meter that stops early in a month is judged by its earlier readings', async (t) => {
+  const hub = await own(t);
+  await dailyMeter(hub, 'stops', { skips: (time) => time > midnight(1, 2) });
+  const range = [midnight(0), midnight(2)];
+
+  deepEqual(await consumption(hub, monthly, ...range), ['313.1', '10.1 !', 'incompleteRows']);
+  deepEqual(await consumption(hub, {}, midnight(1), midnight(2)), ['10.1 !', 'incompleteRows']);
+
+  // The same silence is usual for a meter that is read once a month.
+  await dailyMeter(hub, 'seldom', { skips: (time) => time.getUTCDate() !== 1 });
+  const seldom = { ...monthly, filters: only('seldom') };
+  deepEqual(await consumption(hub, seldom, midnight(1), midnight(2)), ['313.1']);
+});
+
+test('a meter’s partial first month is marked, and gives no percentage', async (t) => {
+  const hub = await own(t);
+  await dailyMeter(hub, 'old');
+  await dailyMeter(hub, 'late', { skips: (time) => time < midnight(0, 21) });
+  await dailyMeter(hub, 'punctual', { skips: (time) => time < midnight(0) });
+  const end = midnight(1, 11);
+
+  const late = { filters: only('late') };
+  deepEqual(await consumption(hub, { ...late, ...monthly, by: TENANT }, midnight(0), end), [
+    'Albers 101.0 !',
+    'Albers 101.0',
+    'incompleteRows',
+  ]);
+  deepEqual(await consumption(hub, late, midnight(0), end), ['202.0 !', 'incompleteRows']);
+
+  // These ranges lack nothing, although they cover only a part of January.
+  deepEqual(await consumption(hub, late, midnight(0, 21), end), ['202.0']);
+  const old = { ...monthly, filters: only('old') };
+  deepEqual(await consumption(hub, old, midnight(0, 21), end), ['111.1', '101.0']);
+
+  const punctual = { ...monthly, filters: only('punctual') };
+  deepEqual(await consumption(hub, punctual, midnight(0), end), ['303.0', '101.0']);
+
+  const panel = await inPage(async (load) => {
+    const { newForm, withForm } = await load('screens/dashboard-query.js');
+    const form = { aggregate: 'increase', field: ['energy'], by: ['deviceId'], measured: true };
+    const compared = { kind: 'table', compare: 'previous-period' };
+    return withForm(compared, newForm({ ...form, period: 'month', compared: true }));
+  });
+  const dashboard = { timeZone: 'Asia/Tokyo', panels: [panel] };
+  const request = { dashboard, from: midnight(1), to: midnight(2) };
+  const result = await until(
+    async () => (await hub.call('POST', 'dashboard-preview', request)).panels[0].result,
+    'the result',
+  );
+  const withPercentage = await inPage(async (load, result) => {
+    const { comparedCell } = await load('screens/dashboard-compare.js');
+    return result.rows.filter((_, i) => comparedCell(result, i, 'energy').change);
+  }, result);
+  deepEqual(withPercentage.map((row) => row.deviceId).sort(), ['old', 'punctual']);
+});
+
 test('an imported field needs no device type, and its CSV file begins with the month', async (t) => {
   const hub = await own(t);
   await dailyMeter(hub, 'm');
