@@ -69,6 +69,9 @@ func appendClient(list []api.RefusedSignIn, r api.RefusedSignIn) []api.RefusedSi
 
 // clientOf names a client. Each attempt comes from another port, so the name has only the host.
 func clientOf(r *api.RefusedSignIn) string {
+	if id, ok := strings.CutPrefix(r.Device, "registrations/"); ok {
+		return id + " at its registration"
+	}
 	return cmp.Or(r.Device, "at "+r.Address[:max(strings.LastIndexByte(r.Address, ':'), 0)])
 }
 

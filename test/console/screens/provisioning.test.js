@@ -130,7 +130,7 @@ test('a new group lets a device register, and shows why other devices cannot', a
   match(await page.getByRole('row', { name: /sensor-2/ }).innerText(), /key/);
   await usable(page);
   await open(page, 'overview');
-  await page.getByText('Device sensor-2 could not register.').waitFor();
+  await page.getByText('The hub rejected client sensor-2 at its registration:').waitFor();
 
   // The device's page leads to the registration, and its requests bring no key into the browser.
   const identity = page.waitForResponse(/\/devices\/sensor-1\?/);
