@@ -236,8 +236,10 @@ func TestPipelineModulesGiveTheRowsOfTheHub(t *testing.T) {
 
 	const warning = "records arrived from an edge gateway"
 	hubtest.Eventually(t, "the warning about the backlog", func() bool { return strings.Contains(s.Hub.Must("GET", "/pipelines/defaults", ""), warning) })
-	if list := s.Hub.Must("GET", "/pipelines", ""); strings.Count(list, warning) != 1 {
-		t.Errorf("a pipeline with the guide's settings has the warning: %s", list)
+	for _, name := range []string{"once", "revised", "times"} {
+		if status := s.Hub.Must("GET", "/pipelines/"+name, ""); strings.Contains(status, warning) {
+			t.Errorf("a pipeline with the guide's settings has the warning: %s", status)
+		}
 	}
 
 	// A bad query changes nothing, not even the other modules of its deployment.

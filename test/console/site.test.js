@@ -160,9 +160,7 @@ test('the rule form remembers several fields, creates a sink, and keeps every op
   await field('clearFor').fill('5m');
   await field('clearAfter').fill('10m');
   await accessible(page);
-  // The demo's type has limits for these fields, which the node warns about.
   await button(page, 'Save rule').click();
-  await button(page, 'Save anyway').click();
   await shows(
     region(page, 'Rules'),
     /Remembers values for 1h\s.* false for 5m\s.* again for 10m\s[^]*Notifies team\s+Reminds every 1s\s+Escalates after 1s to boss/,

@@ -177,8 +177,8 @@ test('a rejection is no problem any more once the device has connected', async (
   await page.locator('.title').getByText('Offline').waitFor();
   equal(await banner.count(), 0);
   await go(page, '#/overview');
-  await page.getByText('The hub rejected device d2.').waitFor();
-  equal(await page.getByText('The hub rejected device d1.').count(), 0);
+  await page.getByText('The hub rejected device d2:').waitFor();
+  equal(await page.getByRole('region', { name: 'Problems' }).getByText('d1').count(), 0);
 });
 
 test('the browser can check the name of a new pipeline', async () => {

@@ -230,10 +230,10 @@ func TestApplyPrintsAWarningOnce(t *testing.T) {
 	h := startHub(t)
 	h.want(0, "alarm", "apply", "warm", "--when", "heat > 6")
 	out := h.want(0, "apply", "--allow-loss", "alarm/warm", write(t, map[string]string{
-		"types/probe.yaml": "devices: deviceId = 'gateway'\nfields: {heat: {type: number, max: 60}}",
+		"types/probe.yaml": "devices: deviceId = 'gateway'\nfields: {heat: {type: number, max: 5}}",
 		"alarms/warm.yaml": "when: heat > 7",
 	}))
-	if strings.Count(out, "makes values above 60") != 1 {
+	if strings.Count(out, "makes values above 5 ") != 1 {
 		t.Errorf("want the warning about the maximum once:\n%s", out)
 	}
 }
