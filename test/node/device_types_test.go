@@ -80,7 +80,7 @@ func TestThreeFormatsGiveTheSameReadingsInACluster(t *testing.T) {
 	}
 	a.Must("PUT", "/pipelines/halves", `{"query":"SELECT deviceId, temperature / 2 AS half, $time INTO halves FROM devices"}`)
 	a.Must("PUT", "/alarm-rules/hot", `{"when":"temperature > 34"}`)
-	wantTexts(t, a.applyType("th", thermostatType), "the pipeline halves reads temperature, $time", "the alarm rule hot reads temperature", "above 80")
+	wantTexts(t, a.applyType("th", thermostatType), "the pipeline halves reads temperature, $time", "the alarm rule hot reads temperature", `"warnings":[]`)
 	wantTexts(t, a.applyType("tied", "devices: deviceId = 'json'\nfields: {x: text}"), "both select the device json", "th wins")
 	wantTexts(t, b.Must("PUT", "/alarm-rules/fire", `{"when":"temperature > 100"}`), "cannot see the values")
 	b.Must("GET", "/types", "") // the node catches up

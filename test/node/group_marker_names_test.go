@@ -75,6 +75,7 @@ func (r *markerRig) wantEveryKindToBeReused() {
 		"/sql/queries/",                                       // a query has a random ID, which is never used again
 		"/history/imports/",                                   // closed to limited users; see TestALimitedUserSeesOnlyTheImportsOfThePresentDevice
 		"/history/corrections/",                               // a correction has a random ID, and is closed to limited users
+		"/problems/",                                          // a dismissal ends with its problem, and is closed to limited users
 		"/files/",                                             // a file is named after its device
 		"/cluster/nodes/", "/linked-hubs/", "/registrations/", // closed to limited users, and need another party
 	}

@@ -101,7 +101,7 @@ func TestMistakesInASensorRuleAreNamed(t *testing.T) {
 	gateway := r.plug("milan-1")
 	publishAll(gateway, false, "z/cellar=1")
 	hubtest.Eventually(t, "the connection", func() bool { return strings.Contains(r.Must("GET", "/devices/milan-1", ""), `"Connected"`) })
-	want("PUT", `{"via":"milan-1","create":5,"template":"typo/{deviceId}"}`, "gemello alarm clear")
+	want("PUT", `{"via":"milan-1","create":5,"template":"typo/{deviceId}"}`, `"created","effects"`) // without warnings
 	publishAll(gateway, false, "z/cellar=2")
 	want("GET", "", `[\"z/cellar\"]; check --template`)
 
