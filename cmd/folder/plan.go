@@ -44,6 +44,7 @@ type Step struct {
 	item    *Item              // nil for a deletion
 	current *resourceapi.Entry // nil for a new resource
 	denied  error              // why the user may not make the step
+	earlier *resourceapi.Entry // the MQTT rule from which a new rule was made by an edit, or nil
 }
 
 func listResources(ctx context.Context, c *client.Client) (*resourceapi.List, error) {
@@ -82,7 +83,7 @@ func NewPlan(ctx context.Context, c *client.Client, f *Folder, prune bool) (*Pla
 	}
 	for _, ref := range slices.Backward(before.Order()) {
 		switch current := hub.Find(ref); {
-		case f.Name == "" || current.Origin.Folder != f.Name || f.Find(ref) != nil:
+		case !p.hasApplied(current) || f.Find(ref) != nil:
 		case prune:
 			p.Steps = append(p.Steps, &Step{Effect: resource.Effect{Ref: ref}, current: current})
 			delete(after, ref)
@@ -97,6 +98,9 @@ func NewPlan(ctx context.Context, c *client.Client, f *Folder, prune bool) (*Pla
 	maps.Copy(after, own)
 	p.after = after.Index()
 	for _, s := range p.Steps {
+		if s.Kind == resource.MQTTRule && s.current == nil {
+			s.earlier = p.earlierRule(s.item, hub)
+		}
 		if err := p.try(ctx, s); err != nil {
 			return nil, err
 		}
@@ -124,8 +128,8 @@ func (p *Plan) call(ctx context.Context, s *Step, dryRun bool) (resource.Effect,
 	if client.StatusOf(err) == http.StatusPreconditionFailed {
 		err = fmt.Errorf("somebody else has changed the %s while this command ran; see the change with gemello diff", s.Title())
 	}
-	if s.Kind == resource.MQTTRule && call.Effect.Result == resource.Created { // its name is a hash, which tells a reviewer nothing
-		call.Effect.Changes = resource.Compare(&resource.Resource{}, s.item.Resource)
+	if s.Kind == resource.MQTTRule && call.Effect.Result == resource.Created {
+		p.describeNewRule(s, &call.Effect)
 	}
 	return call.Effect, err
 }

@@ -61,6 +61,7 @@ func TestAChangeOfOneWordHasOneLine(t *testing.T) {
 		{file: "routes/all.yaml", old: "41", next: "42", want: "42"},
 		{file: "routes/enrichments/site.yaml", old: "41", next: "42", want: "hall41 -> hall42"},
 		{file: "mqtt/sensors/zigbee.yaml", old: "41", next: "42", want: "41 -> 42"},
+		{file: "mqtt/lamps.yaml", old: "lamps/", next: "lights/", want: "publish: ['lamps/{id}/#'] -> ['lights/{id}/#']"},
 		{file: "pipelines/sites.csv", old: "41", next: "42", want: "sites"},
 	} {
 		files := base()
@@ -73,6 +74,23 @@ func TestAChangeOfOneWordHasOneLine(t *testing.T) {
 			t.Errorf("%s in %s, want one line with %q:\n%s", c.next, c.file, c.want, out)
 		}
 	}
+}
+
+func TestAnEditOfAnExportedMQTTRuleNamesTheRuleThatStays(t *testing.T) {
+	slow(t)
+	h := startHub(t)
+	h.want(0, "mqtt", "allow", "--device", "gateway", "--publish", "lamps/#", "--subscribe", "orders/#")
+
+	files, id := h.export(), ""
+	for name, text := range files {
+		if rule, isRule := strings.CutPrefix(name, "mqtt/"); isRule {
+			id = strings.TrimSuffix(rule, ".yaml")
+			files[name] = strings.Replace(text, "lamps", "lights", 1)
+		}
+	}
+
+	out := h.want(3, "diff", write(t, files))
+	wantParts(t, out, "would be created\n  publish: [lamps/#] -> [lights/#]\nwarning: ", "gemello mqtt revoke "+id)
 }
 
 func TestAssignmentsMoveWithTheDevices(t *testing.T) {
