@@ -16,7 +16,6 @@ import (
 	"github.com/gemello/gemello/features/devicetypes/typeapi"
 	"github.com/gemello/gemello/features/devicetypes/typefile"
 	"github.com/gemello/gemello/hub/config"
-	"github.com/gemello/gemello/internal/printable"
 	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/sql/pipeline"
 )
@@ -106,7 +105,7 @@ func newTypeListCmd(a *cli.App) *cobra.Command {
 			for _, t := range out.Types {
 				w.Printf("%s\t%d\t%d\t%d\t%s\t%s\n", t.Name, t.Priority, len(t.Fields), t.Drivers, t.Updated.Format(time.RFC3339), t.Devices)
 				if t.Error != "" {
-					cli.PrintWrapped(a.Stderr, "warning: %s\n", printable.Text(t.Error))
+					a.Warn(t.Error)
 				}
 			}
 			return w.Flush()

@@ -32,9 +32,7 @@ func newTypeShowCmd(a *cli.App) *cobra.Command {
 		if missing := d.Usage.MissingNodes; len(missing) > 0 {
 			cli.PrintWrapped(a.Stderr, "warning: the counts lack the nodes that did not answer: %s\n", strings.Join(missing, ", "))
 		}
-		for _, warning := range d.Warnings {
-			cli.PrintWrapped(a.Stderr, "warning: %s\n", warning)
-		}
+		a.Warn(d.Warnings...)
 		return printType(a.Stdout, d, c.Links(ctx, resource.Type.Named(d.Name)))
 	})
 	return cmd

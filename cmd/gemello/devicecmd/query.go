@@ -93,9 +93,9 @@ func printQuery(ctx context.Context, f *cli.AdminFlags, c *cli.AdminClient, text
 
 	if undecided.IsDoubtful() {
 		devices := plural.Count(int64(undecided.Unfit+undecided.Stale), "device")
-		fmt.Fprintf(f.App.Stderr, "warning: the condition reads unfit or stale values of %s, so the result may be wrong; to see them, select those values without the condition, and add --present\n", devices)
+		cli.PrintWrapped(f.App.Stderr, "warning: the condition reads unfit or stale values of %s, so the result may be wrong; to see them, select those values without the condition, and add --present\n", devices)
 	} else if doubtful > 0 {
-		fmt.Fprintf(f.App.Stderr, "warning: the latest values in %s are unfit or stale; to see which values and their age, add --present\n", plural.Count(doubtful, "row"))
+		cli.PrintWrapped(f.App.Stderr, "warning: the latest values in %s are unfit or stale; to see which values and their age, add --present\n", plural.Count(doubtful, "row"))
 	}
 	return err
 }

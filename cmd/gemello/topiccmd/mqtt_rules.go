@@ -106,7 +106,7 @@ func newMQTTRulesCmd(a *cli.App) *cobra.Command {
 			}
 			for _, r := range list.Rules {
 				if r.Problem != "" {
-					cli.PrintWrapped(a.Stderr, "%s\n", config.OneLine(fmt.Sprintf("warning: the rule %s has no effect: %s", r.ID, r.Problem)))
+					a.Warn(config.OneLine("the rule " + r.ID + " has no effect: " + r.Problem))
 				}
 			}
 			cli.PrintWrapped(a.Stderr, "without a rule, a device may use %s\n", config.OneLine(strings.Join(list.Defaults, " ")))
