@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/gemello/gemello/device"
 )
@@ -27,7 +28,7 @@ type SensorMoves interface {
 	Restore(ctx context.Context, all []SensorAssignment, overwrite bool, by device.Audit) ([]SensorOutcome, error)
 }
 
-// SensorOutcome says what has become of an imported assignment.
+// SensorOutcome is the result of importing one assignment.
 type SensorOutcome struct {
 	Changed bool
 	Refusal error
@@ -38,6 +39,7 @@ const (
 	assignmentBatch = 500
 	// maxPendingBytes limits the assignments that wait for the end of an import. It has room for the largest fleet.
 	maxPendingBytes = 32 << 20
+	// pendingOverhead is about the size of a pending assignment without its texts.
 	pendingOverhead = 200
 )
 
@@ -53,10 +55,11 @@ type pendingAssignment struct {
 	unchanged bool // the device was there already
 }
 
-// postpone keeps the assignment of a line whose device has been imported. It reports whether there is one.
+// postpone keeps the assignment of a line whose device has been imported. It reports whether the line has an assignment.
 func (r *importRun) postpone(l *importLine, unchanged bool) bool {
 	a := l.record.Sensor
-	if a == nil || r.mover.o.Sensors == nil || l.record.ModuleID != "" || l.record.deletes() {
+	storesDevice := l.record.ModuleID == "" && !l.record.deletes()
+	if a == nil || !storesDevice || r.mover.o.Sensors == nil {
 		return false
 	}
 
@@ -83,7 +86,7 @@ func unassigned(cause error) error {
 // assign stores the pending assignments, and decides their lines.
 func (r *importRun) assign(ctx context.Context) error {
 	slices.SortFunc(r.pending.list, func(a, b pendingAssignment) int { return a.line - b.line })
-	overwrite := r.o.Overwrite || (&importRecord{ImportMode: importMode(r.o.Mode)}).mode() == "createorupdate"
+	overwrite := r.o.Overwrite || strings.EqualFold(r.o.Mode, "createOrUpdate")
 
 	for batch := range slices.Chunk(r.pending.list, assignmentBatch) {
 		wanted := make([]SensorAssignment, len(batch))

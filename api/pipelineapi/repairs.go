@@ -157,9 +157,14 @@ func (s *RepairStatus) HasCured(c remark.Count) bool {
 	}
 
 	return slices.ContainsFunc(s.Requests, func(r Repair) bool {
-		hasWrittenRange := r.State == RepairDone && !r.DryRun && !r.Doubtful && len(r.Kept) == 0
+		writesRange := !r.DryRun && !r.Doubtful
+		isComplete := r.State == RepairDone && len(r.Kept) == 0
+		if !writesRange || !isComplete {
+			return false
+		}
+
 		covers := windows.Between(windows.TickOf(r.From), windows.TickOf(r.To)).Covers(times)
 		recurs := slices.ContainsFunc(r.Findings, func(p warning.Problem) bool { return p.Code == c.Kind.Code() })
-		return hasWrittenRange && covers && !recurs
+		return covers && !recurs
 	})
 }

@@ -82,7 +82,8 @@ func (r *Reference) read() (pipeline.Reference, error) {
 func (o *Outcome) Warnings() []string {
 	d := &o.Case.Definition
 	warnings := d.References.Warnings()
-	if isExpected := o.Case.BadInput && o.Passed(); o.Result != nil && !isExpected {
+	isExpected := o.Case.BadInput && o.Passed()
+	if o.Result != nil && !isExpected {
 		warnings = append(warnings, o.Result.Remarks...)
 	}
 	if o.Err != nil || o.Case.testsFolder() {

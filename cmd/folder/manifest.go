@@ -102,12 +102,15 @@ func (f *Folder) CheckLinks(others resource.Graph) {
 		if item.Check != nil {
 			f.fail(item.Check(f))
 		}
+
 		reported := map[string]bool{}
 		for _, read := range own.Missing(item.Ref) {
 			id, use := externalID(read), resource.Use{By: item.Ref, Link: read}.String()
-			if id == "" || external[strings.ToLower(id)] || reported[use] || f.mayProvide(own, read) || len(elsewhere.Providers(read)) > 0 {
+			mayExist := external[strings.ToLower(id)] || f.mayProvide(own, read) || len(elsewhere.Providers(read)) > 0
+			if id == "" || mayExist || reported[use] {
 				continue
 			}
+
 			reported[use] = true
 			f.fail(item.File.Errorf(read.Key, read.Line, "%s, which nothing in the folder provides; correct the name, or list %s under external in %s", use, id, manifestFile))
 		}

@@ -44,7 +44,8 @@ func LatestPath(names []string) string {
 // ReadsLatest reports whether the condition, GROUP BY or a column reads latest values.
 func (q *Query) ReadsLatest() bool {
 	groupsByLatest := q.GroupBy != nil && readsLatest(q.GroupBy)
-	return groupsByLatest || readsLatest(q.Where) || slices.ContainsFunc(q.Items, func(it Item) bool { return it.Path != nil && readsLatest(it.Path) })
+	selectsLatest := slices.ContainsFunc(q.Items, func(it Item) bool { return it.Path != nil && readsLatest(it.Path) })
+	return groupsByLatest || selectsLatest || readsLatest(q.Where)
 }
 
 func readsLatest(x Expr) (reads bool) {

@@ -10,21 +10,21 @@ import (
 // resource would otherwise need quadratic time. The graph must not change while the index is in use.
 type Index struct {
 	graph Graph
-	// shelves has what the resources provide, apart from themselves. A link lies on each shelf that describes it.
-	shelves map[shelf][]offer
-	offered map[Link][]Link // the results of offers
+	// provided has what the resources provide, apart from themselves. A link is stored under each key that describes it.
+	provided map[indexKey][]offer
+	offered  map[Link][]Link // the results of offers
 	// compared counts the comparisons of a read with a provided link.
 	compared int
 }
 
-// shelf describes the provided links to one resource or topic.
-type shelf struct {
+// indexKey selects some of the provided links to one resource or topic.
+type indexKey struct {
 	Ref
 	field   string // in lower case; empty for the whole resource
 	devices string // empty: the links for any devices
 }
 
-// everyField is the shelf of all fields. No field has this name in lower case.
+// everyField stands for all fields in a key. No field has this name in lower case.
 const everyField = "ALL"
 
 type offer struct {
@@ -34,22 +34,22 @@ type offer struct {
 
 // Index returns an index of the graph.
 func (g Graph) Index() *Index {
-	x := &Index{graph: g, shelves: map[shelf][]offer{}, offered: map[Link][]Link{}}
+	x := &Index{graph: g, provided: map[indexKey][]offer{}, offered: map[Link][]Link{}}
 	for ref, uses := range g {
 		for _, l := range uses.Provides {
-			x.shelve(strings.ToLower(l.Field), offer{ref, l})
+			x.add(strings.ToLower(l.Field), offer{ref, l})
 			if l.Field != "" {
-				x.shelve(everyField, offer{ref, l})
+				x.add(everyField, offer{ref, l})
 			}
 		}
 	}
 	return x
 }
 
-func (x *Index) shelve(field string, o offer) {
+func (x *Index) add(field string, o offer) {
 	for _, devices := range slices.Compact([]string{"", o.Devices}) {
-		at := shelf{o.Ref, field, devices}
-		x.shelves[at] = append(x.shelves[at], o)
+		at := indexKey{o.Ref, field, devices}
+		x.provided[at] = append(x.provided[at], o)
 	}
 }
 
@@ -65,7 +65,7 @@ func (x *Index) serving(read Link, devices string) iter.Seq[offer] {
 
 	return func(yield func(offer) bool) {
 		for _, field := range fields {
-			for _, o := range x.shelves[shelf{read.Ref, field, devices}] {
+			for _, o := range x.provided[indexKey{read.Ref, field, devices}] {
 				x.compared++
 				if o.serves(read) && !yield(o) {
 					return
@@ -111,8 +111,8 @@ func (x *Index) Source(read Link) Link {
 	return read
 }
 
-// offers returns up to two of the provided links that serve a read, because callers only tell none, one and several
-// apart. A reader that has the very condition of a type gets nothing from other types.
+// offers returns up to two of the provided links that serve a read, because callers only distinguish none, one and
+// several. A reader that has the very condition of a type gets nothing from other types.
 func (x *Index) offers(read Link) []Link {
 	if _, exists := x.graph[read.Ref]; exists && read.Field == "" {
 		return []Link{{Ref: read.Ref}}
@@ -125,7 +125,7 @@ func (x *Index) offers(read Link) []Link {
 	}
 
 	exact := ""
-	if len(x.shelves[shelf{read.Ref, everyField, read.Devices}])+len(x.shelves[shelf{read.Ref, "", read.Devices}]) > 0 {
+	if len(x.provided[indexKey{read.Ref, everyField, read.Devices}])+len(x.provided[indexKey{read.Ref, "", read.Devices}]) > 0 {
 		exact = read.Devices
 	}
 	for o := range x.serving(read, exact) {

@@ -128,8 +128,11 @@ func changeLines(c resource.Change) []string {
 	}
 	lines := []string{c.Key + ":"}
 	before, after := slices.Collect(strings.Lines(c.From)), slices.Collect(strings.Lines(c.To))
-	ops := slices.DeleteFunc(difflib.NewMatcher(before, after).GetOpCodes(), func(op difflib.OpCode) bool { return op.Tag == 'e' }) // equal
-	if len(ops) == 1 && ops[0].I2-ops[0].I1 == 1 && ops[0].J2-ops[0].J1 == 1 {
+	isEqual := func(op difflib.OpCode) bool { return op.Tag == 'e' }
+	ops := slices.DeleteFunc(difflib.NewMatcher(before, after).GetOpCodes(), isEqual)
+
+	replacesOneLine := len(ops) == 1 && ops[0].I2-ops[0].I1 == 1 && ops[0].J2-ops[0].J1 == 1
+	if replacesOneLine {
 		from, to := strings.TrimSpace(before[ops[0].I1]), strings.TrimSpace(after[ops[0].J1])
 		if from != to && from != "" && to != "" { // or else the line would not show the change
 			return []string{fmt.Sprintf("%s, line %d: %s -> %s", c.Key, ops[0].J1+1, from, to)}

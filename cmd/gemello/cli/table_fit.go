@@ -124,7 +124,8 @@ func movedCells(row, names []string, moved []bool) string {
 }
 
 func isInCapitals(text string) bool {
-	return text == strings.ToUpper(text) && text != "" && text[0] >= 'A' && text[0] <= 'Z'
+	beginsWithCapital := text != "" && text[0] >= 'A' && text[0] <= 'Z'
+	return beginsWithCapital && text == strings.ToUpper(text)
 }
 
 func columnWidths(rows [][]string) []int {

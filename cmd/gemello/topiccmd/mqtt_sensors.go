@@ -114,7 +114,8 @@ func listSensorRules(f *cli.AdminFlags, _ []string) error {
 func describeSensors(r *store.Status, earlier []store.Status) string {
 	for i := range earlier {
 		other := &earlier[i]
-		if r.Sensors > 0 && other.Sensors == r.Sensors && other.Via == r.Via && other.Prefix == r.Prefix {
+		canShare := other.Via == r.Via && other.Prefix == r.Prefix
+		if canShare && r.Sensors > 0 && other.Sensors == r.Sensors {
 			return "as " + other.Name
 		}
 	}

@@ -18,12 +18,17 @@ func hiddenByLimits(t *definition.Type, rule string, when *sql.Expression) (warn
 			warnings = append(warnings, w)
 		}
 	}
+
 	for _, wanted := range when.Intervals() {
 		f := t.Field(wanted.Member)
-		if f != nil && f.Max != nil && wanted.High > *f.Max && wanted.Low >= *f.Max {
+		if f == nil {
+			continue
+		}
+
+		if f.Max != nil && wanted.High > *f.Max && wanted.Low >= *f.Max {
 			add(f, "max", "above", *f.Max)
 		}
-		if f != nil && f.Min != nil && wanted.Low < *f.Min && wanted.High <= *f.Min {
+		if f.Min != nil && wanted.Low < *f.Min && wanted.High <= *f.Min {
 			add(f, "min", "below", *f.Min)
 		}
 	}

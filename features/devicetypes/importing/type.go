@@ -13,6 +13,9 @@ import (
 	"github.com/gemello/gemello/windows"
 )
 
+// namePattern finds the quoted and unquoted names in an expression.
+var namePattern = regexp.MustCompile(`\[[^]]*]|"[^"]*"|[\pL\pN_$]+`)
+
 // Type is the type of some senders of a file. It implements editapi.SenderType.
 type Type struct {
 	definition.Type
@@ -58,11 +61,10 @@ func (t *Type) Fit(column string, json []byte, cell string) (name string, fitted
 // that were made of those columns.
 func (t *Type) Warning(raw, tabular bool, columns map[string]bool) string {
 	hasColumn := func(name string) bool { return columns[strings.ToLower(strings.Trim(name, `[]"`))] }
+	converted := slices.DeleteFunc(t.FieldNames(), func(name string) bool { return !t.converts(name, hasColumn) })
+
 	const remedy = "; if the rows are messages as the devices send them, import them with --raw instead, after undoing any import without it"
-	readsJSON := func(d definition.Driver) bool {
-		return d.Envelope != "" || (d.Decoder == "" && (d.Format == "" || d.Format == "json"))
-	}
-	switch converted := slices.DeleteFunc(t.FieldNames(), func(name string) bool { return !t.converts(name, hasColumn) }); {
+	switch {
 	case tabular && len(t.Drivers) > 0 && !slices.ContainsFunc(t.Drivers, readsJSON):
 		return fmt.Sprintf("the drivers of the type %s get each row as a JSON object; if they expect other bytes, give the file the columns time, body and encoding", t.Name)
 	case !raw && len(converted) > 0:
@@ -73,13 +75,18 @@ func (t *Type) Warning(raw, tabular bool, columns map[string]bool) string {
 	return ""
 }
 
+// readsJSON reports whether a driver expects each message to be JSON.
+func readsJSON(d definition.Driver) bool {
+	hasJSONFormat := d.Format == "" || d.Format == "json"
+	return d.Envelope != "" || (d.Decoder == "" && hasJSONFormat)
+}
+
 // converts reports whether a driver could compute a field from a column, instead of copying the field's own column.
 func (t *Type) converts(field string, hasColumn func(string) bool) bool {
-	names := regexp.MustCompile(`\[[^]]*]|"[^"]*"|[\pL\pN_$]+`)
 	return slices.ContainsFunc(t.Drivers, func(d definition.Driver) bool {
 		for name, expression := range d.Select {
 			if strings.EqualFold(name, field) && !strings.EqualFold(expression, field) {
-				return slices.ContainsFunc(names.FindAllString(expression, -1), hasColumn)
+				return slices.ContainsFunc(namePattern.FindAllString(expression, -1), hasColumn)
 			}
 		}
 		return d.Decoder != "" && hasColumn(field)

@@ -20,8 +20,12 @@ import (
 	"github.com/gemello/gemello/sql/jsontext"
 )
 
-// clockSlack is how far the hub's clock may be ahead of the clock of a command.
-const clockSlack = 5 * time.Minute
+const (
+	// clockSlack is how far the hub's clock may be ahead of the clock of a command.
+	clockSlack = 5 * time.Minute
+	// firstReadings is how many readings a dry run shows.
+	firstReadings = 5
+)
 
 // SenderType is a device type, as the import of a file needs it. Package devicetypes/importing describes the methods.
 type SenderType interface {
@@ -48,7 +52,7 @@ type BatchOptions struct {
 	OnReading func()
 }
 
-// encodedReading is an [Reading] as JSON.
+// encodedReading is a [Reading] as JSON.
 type encodedReading struct {
 	time int64
 	json []byte
@@ -123,6 +127,7 @@ func (b *Batch) sender(ref device.Ref) (*importSender, error) {
 	if err := ref.Valid(); err != nil {
 		return nil, err
 	}
+
 	s := &importSender{seen: map[[sha256.Size]byte]int{}}
 	switch err := b.lookUp(ref, s); {
 	case errors.Is(err, device.ErrNotFound):
@@ -130,23 +135,29 @@ func (b *Batch) sender(ref device.Ref) (*importSender, error) {
 	case err != nil:
 		return nil, fmt.Errorf("cannot look up the type of %s: %w", ref, err)
 	}
+
 	b.senders[ref] = s
 	return s, nil
 }
 
+// add checks and encodes a row of the file.
 func (b *Batch) add(r *importfile.Reading) error {
 	s, err := b.sender(device.Ref{Device: r.Device, Module: r.Module})
 	if err != nil {
 		return err
 	}
+
 	out := Reading{
 		DeviceID: r.Device, Module: r.Module, Time: time.UnixMilli(r.Time).UTC(), Body: r.Raw, Encoding: r.Encoding, Properties: r.Properties,
 		Decoded: r.Decoded,
 	}
-	var fitting SenderType // the drivers read raw rows instead
-	if t := s.deviceType; t != nil && b.o.Raw {
+
+	var fitting SenderType
+	switch t := s.deviceType; {
+	case t == nil: // the values stay as they are
+	case b.o.Raw: // the type's drivers will read the row
 		t.tabular = t.tabular || (len(r.Context) > 0 && r.Context[0].Cell != "")
-	} else if t != nil {
+	default:
 		fitting = t
 		for _, f := range r.Fields {
 			t.columns[strings.ToLower(f.Name)] = true
@@ -155,22 +166,26 @@ func (b *Batch) add(r *importfile.Reading) error {
 	if r.Raw == nil {
 		out.Body = b.body(r, fitting)
 	}
+
 	if r.Time < s.created {
 		b.older++
 	}
-	if len(b.first) < 5 {
+	if len(b.first) < firstReadings {
 		b.first = append(b.first, out)
 	}
+
 	out.ID = s.identify(r)
 	if err := out.Check(b.o.Now.Add(clockSlack)); err != nil {
 		return err
 	}
+
 	encoded := slices.Clone(rest.Marshal(out))
 	b.bytes += int64(len(encoded))
 	if b.bytes > b.o.MaxBytes {
 		return fmt.Errorf("the readings up to here take %d MiB of memory; split the file, and import each part", b.o.MaxBytes>>20)
 	}
 	b.readings = append(b.readings, encodedReading{r.Time, encoded})
+
 	if b.o.OnReading != nil {
 		b.o.OnReading()
 	}
@@ -192,8 +207,10 @@ func (s *importSender) identify(r *importfile.Reading) string {
 		}
 		parts = append(parts, f.Name+"\x00"+value)
 	}
+
 	slices.Sort(parts)
 	sum := sha256.Sum256([]byte(strings.Join(parts, "\x00")))
+
 	if s.time != r.Time {
 		s.time = r.Time
 		clear(s.seen)
@@ -248,15 +265,19 @@ type FileImported struct {
 // result describes the readings, of which there must be some.
 func (b *Batch) result(notes []string) *FileImported {
 	r := &FileImported{Readings: int64(len(b.readings)), OlderThanDevice: b.older, Warnings: notes}
+
 	from, to := b.readings[0].time, b.readings[0].time
 	for _, e := range b.readings {
 		from, to = min(from, e.time), max(to, e.time)
 	}
+	r.From, r.To = time.UnixMilli(from).UTC(), time.UnixMilli(to).UTC()
+
 	devices := map[string]bool{}
 	for ref := range b.senders {
 		devices[ref.Device] = true
 	}
-	r.Devices, r.From, r.To = int64(len(devices)), time.UnixMilli(from).UTC(), time.UnixMilli(to).UTC()
+	r.Devices = int64(len(devices))
+
 	for _, name := range slices.Sorted(maps.Keys(b.unfit)) {
 		u := b.unfit[name]
 		r.Unfit += u.count
@@ -265,6 +286,7 @@ func (b *Batch) result(notes []string) *FileImported {
 	if len(b.unknown) > 0 {
 		r.Warnings = append(r.Warnings, fmt.Sprintf("the hub does not know %s of the file, such as %s; no type applies to those readings, and no limited user will see them, unless you create the devices and repeat the import", plural.Count(len(b.unknown), "device"), b.unknown[0]))
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(b.types)) {
 		t := b.types[name]
 		r.InPairs = r.InPairs || (t.tabular && t.HasPairs())
