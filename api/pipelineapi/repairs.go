@@ -157,14 +157,9 @@ func (s *RepairStatus) HasCured(c remark.Count) bool {
 	}
 
 	return slices.ContainsFunc(s.Requests, func(r Repair) bool {
-		writesRange := !r.DryRun && !r.Doubtful
-		isComplete := r.State == RepairDone && len(r.Kept) == 0
-		if !writesRange || !isComplete {
-			return false
-		}
-
+		hasWrittenRange := r.State == RepairDone && !r.DryRun && !r.Doubtful && len(r.Kept) == 0
 		covers := windows.Between(windows.TickOf(r.From), windows.TickOf(r.To)).Covers(times)
 		recurs := slices.ContainsFunc(r.Findings, func(p warning.Problem) bool { return p.Code == c.Kind.Code() })
-		return covers && !recurs
+		return hasWrittenRange && covers && !recurs
 	})
 }
