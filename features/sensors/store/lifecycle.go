@@ -25,14 +25,12 @@ import (
 // After a crash, the sensor's next message repeats the steps. The thumbprint then tells the rule's own
 // device from a device that somebody else has given the same ID.
 func (s *Store) create(ctx context.Context, r *rule, names []string) error {
-	names = slices.DeleteFunc(names, func(name string) bool { // an ID that is taken must not cost a write
-		_, err := s.node.Identity(ctx, device.Ref{Device: mapping.ID(r.Prefix, name)})
-		return err == nil && s.current.Load().present(r).sensors.get(name) == nil
-	})
-	if len(names) == 0 {
-		return nil
+	names, err := s.withoutTaken(ctx, r, names)
+	if err != nil || len(names) == 0 {
+		return err
 	}
-	err := s.transact(ctx, func(x *index) (entries []settings.Entry, _ error) {
+
+	err = s.transact(ctx, func(x *index) (entries []settings.Entry, _ error) {
 		r := x.present(r)
 		for _, name := range names {
 			a := Assignment{Rule: r.Name, Name: name, DeviceID: mapping.ID(r.Prefix, name), Via: r.Via, ViaGeneration: r.ViaGeneration, Created: true}
@@ -45,6 +43,29 @@ func (s *Store) create(ctx context.Context, r *rule, names []string) error {
 	reserved := s.current.Load().reservationsOf(r)
 	entries, errs := fanout.Gather(int32(len(reserved)), func(i int32) (settings.Entry, error) { return s.createDevice(ctx, r, reserved[i]) })
 	return cmp.Or(err, cmp.Or(errs...), s.replace(ctx, reserved, entries))
+}
+
+// withoutTaken removes the names whose IDs belong to devices that are not the rule's sensors, so that such a
+// name costs no write.
+func (s *Store) withoutTaken(ctx context.Context, r *rule, names []string) ([]string, error) {
+	exists := map[string]bool{}
+	for _, name := range names {
+		if _, err := s.node.Identity(ctx, device.Ref{Device: mapping.ID(r.Prefix, name)}); err == nil {
+			exists[name] = true
+		}
+	}
+	if len(exists) == 0 {
+		return names, nil
+	}
+
+	// Another node may just have created the sensor. Its reservation is older than its device, so settings that
+	// are read after the device have that reservation.
+	if err := s.node.SharedSettings().CatchUpShared(ctx); err != nil {
+		return nil, err
+	}
+
+	sensors := s.latest().present(r).sensors
+	return slices.DeleteFunc(names, func(name string) bool { return exists[name] && sensors.get(name) == nil }), nil
 }
 
 // createDevice creates the device of a reservation, and returns the entry that replaces the reservation.

@@ -243,6 +243,17 @@ func TestCreationContinuesAfterACrash(t *testing.T) {
 	newRig(t, r.node).want("z-reserved z-created gw", "gw", "z/reserved", "z/created", "z/foreign")
 }
 
+func TestASensorThatAnotherNodeHasJustCreatedIsNotTaken(t *testing.T) {
+	t.Parallel()
+	first := start(t, zigbee(9))
+	second := newRig(t, first.node)
+	second.latest()
+	second.devices.swept = second.clock.Add(time.Hour) // so that no sweep renews its index
+
+	first.want("z-a", "gw", "z/a")
+	second.want("z-a", "gw", "z/a")
+}
+
 func TestTheStoredBytes(t *testing.T) {
 	t.Parallel()
 	r := start(t, Rule{Name: "t", Via: "gw", Template: "t/#", Ignore: []string{"t/x"}, NameFrom: []string{"n"}, Each: "m", Prefix: "p", Create: 1, Tags: map[string]any{"k": 1}})
