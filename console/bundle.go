@@ -45,9 +45,12 @@ var onDemand = []string{
 // loader returns the exports of a screen, and first fetches the screen if it is loaded on demand. Each
 // attempt has its own URL, because a browser remembers that an import has failed. A screen from
 // another version of the console is refused, because it may need exports that this version lacks.
+// Callers that ask for a screen at the same time share one attempt.
 const loader = `let $attempt=0;
+const $loading={};
 async function $load(name){
-if($m[name])return $m[name];
+return $m[name]??($loading[name]??=$fetch(name).finally(()=>delete $loading[name]))}
+async function $fetch(name){
 const part=await import('./'+name+'?'+$attempt++).catch(()=>{throw new Error('Cannot load this page, because the node is not responding.')});
 if(part.version!=='%s')throw new Error('The node now has another version of the console. Reload the page.');
 part.add($m,$load);

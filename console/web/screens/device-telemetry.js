@@ -72,11 +72,15 @@ export function telemetry(ctx, arrived) {
 
   /** Loads the actions that the user may take, which the first page does without. */
   async function loadActions() {
-    if (hasHistory) download = (await import('./device-download.js')).historyDownload(ctx);
-    if (may('correct_readings'))
-      corrections = (await import('./device-corrections.js')).corrections(ctx, historyChanged);
-    if (may('delete_device_history'))
-      eraser = (await import('./device-erase.js')).historyEraser(ctx, historyChanged);
+    const [downloading, correcting, erasing] = await Promise.all([
+      hasHistory ? import('./device-download.js') : undefined,
+      may('correct_readings') ? import('./device-corrections.js') : undefined,
+      may('delete_device_history') ? import('./device-erase.js') : undefined,
+    ]);
+
+    download = downloading?.historyDownload(ctx);
+    corrections = correcting?.corrections(ctx, historyChanged);
+    eraser = erasing?.historyEraser(ctx, historyChanged);
   }
 
   /** Reads the range that the URL names. */
