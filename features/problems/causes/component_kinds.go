@@ -22,12 +22,18 @@ const (
 	draining              = "draining"
 )
 
+// noLog returns the codes of the problems that keep a node from using the log.
+func noLog() []string { return []string{logUnavailable, diskFailing, networkSplit} }
+
 // kind says what problem a health component stands for.
 type kind struct {
 	code     string
 	severity warning.Severity
 	// follows has the codes of the problems that explain this one, if the same node has them.
 	follows []string
+	// ofNode says that the cause lies in the reporting node, so that a second report is a second fault. Otherwise
+	// all nodes see the same cause, each in its own time.
+	ofNode bool
 
 	subject string // replaces the component's name
 	lead    string // precedes a cause that is no sentence by itself
@@ -44,39 +50,37 @@ func kindOf(c *api.Component) kind {
 	}
 
 	// The remaining names have a second part, such as the name of a sink.
-	noLog := []string{logUnavailable, diskFailing, networkSplit}
 	switch first, _, _ := strings.Cut(c.Name, " "); first {
 	case "devices":
-		return kind{code: coreStopped, severity: warning.Critical, follows: noLog, subject: "device processing", lead: "a partition is ", action: "run 'gemello cluster' to see its progress"}
+		return kind{code: coreStopped, severity: warning.Critical, ofNode: true, follows: noLog(), subject: "device processing", lead: "a partition is ", action: "run 'gemello cluster' to see its progress"}
 	case "pipelines":
-		return kind{code: coreStopped, severity: warning.Major, follows: noLog, subject: "stream processing", lead: "a partition is ", action: "run 'gemello cluster' to see its progress"}
+		return kind{code: coreStopped, severity: warning.Major, ofNode: true, follows: noLog(), subject: "stream processing", lead: "a partition is ", action: "run 'gemello cluster' to see its progress"}
 	case "node":
 		return kind{code: nodeUnavailable, severity: warning.Major, follows: []string{logUnavailable, networkSplit}}
 	case "sink":
-		return kind{code: sinkFailing, severity: warning.Major, follows: noLog, adviceInCause: true}
+		return kind{code: sinkFailing, severity: warning.Major, follows: noLog(), adviceInCause: true}
 	case "bridge":
 		return kind{code: "bridgeDisconnected", severity: warning.Major, lead: "the bridge is disconnected: "}
 	case "server", "CA", "previous", "device":
 		return kind{code: "certificateDue", severity: warning.Major}
 	}
-	return kind{code: "componentUnhealthy", severity: warning.Minor}
+	return kind{code: "componentUnhealthy", severity: warning.Minor, ofNode: true}
 }
 
 // kindOfSingle classifies the components of which a node has only one.
 func kindOfSingle(c *api.Component) (_ kind, ok bool) {
 	if c.Name == "log" && c.State == api.Degraded {
-		return kind{code: "logDamaged", severity: warning.Critical, action: "stop the node, and run 'gemello log repair'"}, true
+		return kind{code: "logDamaged", severity: warning.Critical, ofNode: true, action: "stop the node, and run 'gemello log repair'"}, true
 	}
 
-	noLog := []string{logUnavailable, diskFailing, networkSplit}
 	k, ok := map[string]kind{
 		"process":    {code: draining},
-		"log":        {code: logUnavailable, severity: warning.Critical, lead: "the log is unavailable: "},
-		"disk":       {code: diskFailing, severity: warning.Critical, action: "free space on the disk of the data directory, or replace the disk"},
+		"log":        {code: logUnavailable, severity: warning.Critical, ofNode: true, lead: "the log is unavailable: "},
+		"disk":       {code: diskFailing, severity: warning.Critical, ofNode: true, action: "free space on the disk of the data directory, or replace the disk"},
 		"network":    {code: networkSplit, severity: warning.Critical},
-		"intake":     {code: "intakeFailing", severity: warning.Critical, follows: noLog, lead: "the log does not accept writes: "},
+		"intake":     {code: "intakeFailing", severity: warning.Critical, ofNode: true, follows: noLog(), lead: "the log does not accept writes: "},
 		"partitions": {code: partitionsUnavailable, severity: warning.Critical, follows: []string{logUnavailable, networkSplit, nodeUnavailable}},
-		"memory":     {code: "memoryFull", severity: warning.Critical},
+		"memory":     {code: "memoryFull", severity: warning.Critical, ofNode: true},
 
 		"device limit":   {code: "deviceLimitReached", severity: warning.Major},
 		"device log":     {code: "recordsExpiredUnread", severity: warning.Major},
@@ -85,22 +89,22 @@ func kindOfSingle(c *api.Component) (_ kind, ok bool) {
 		"retention":      {code: "retentionCutShort", severity: warning.Major},
 		"topic reading":  {code: "transactionOpen", severity: warning.Major},
 		"pipeline state": {code: stateLost, severity: warning.Major},
-		"alarms":         {code: "alarmsDelayed", severity: warning.Major, follows: noLog},
-		"history":        {code: historyFailing, severity: warning.Major, follows: noLog},
-		"mqtt broker":    {code: "brokerFailing", severity: warning.Major, follows: noLog},
+		"alarms":         {code: "alarmsDelayed", severity: warning.Major, follows: noLog()},
+		"history":        {code: historyFailing, severity: warning.Major, follows: noLog()},
+		"mqtt broker":    {code: "brokerFailing", severity: warning.Major, follows: noLog()},
 		"backup":         {code: "backupFailing", severity: warning.Major},
 		"sensors":        {code: "sensorsUnreached", severity: warning.Major, adviceInCause: true},
 		"types":          {code: "typeUnusable", severity: warning.Major},
 		"single sign-on": {code: "signOnFailing", severity: warning.Major},
 
-		"snapshots":      {code: snapshotMissing, severity: warning.Minor, follows: noLog},
-		"standby copies": {code: "standbyFailing", severity: warning.Minor, follows: noLog},
-		"clock":          {code: "clockOff", severity: warning.Minor},
-		"files":          {code: "fileLimitLow", severity: warning.Minor},
+		"snapshots":      {code: snapshotMissing, severity: warning.Minor, follows: noLog()},
+		"standby copies": {code: "standbyFailing", severity: warning.Minor, ofNode: true, follows: noLog()},
+		"clock":          {code: "clockOff", severity: warning.Minor, ofNode: true},
+		"files":          {code: "fileLimitLow", severity: warning.Minor, ofNode: true},
 		"uploads":        {code: "uploadsFailing", severity: warning.Minor},
-		"mqtt":           {code: "listenerOff", severity: warning.Minor},
-		"https":          {code: "listenerOff", severity: warning.Minor, lead: "the listener is off: "},
-		"amqps":          {code: "listenerOff", severity: warning.Minor, lead: "the listener is off: "},
+		"mqtt":           {code: "listenerOff", severity: warning.Minor, ofNode: true},
+		"https":          {code: "listenerOff", severity: warning.Minor, ofNode: true, lead: "the listener is off: "},
+		"amqps":          {code: "listenerOff", severity: warning.Minor, ofNode: true, lead: "the listener is off: "},
 	}[c.Name]
 	return k, ok
 }

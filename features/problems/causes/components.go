@@ -50,7 +50,7 @@ func OfComponents(nodes []NodeHealth, now time.Time) []problemapi.Entry {
 		for i := range node.Components {
 			c := &node.Components[i]
 			if k := kindOf(c); isCause(c, k, node, nodes, now) {
-				list = addReport(list, problemOf(c, k), node.Node)
+				list = addReport(list, c, k, node.Node)
 			}
 		}
 	}
@@ -105,14 +105,17 @@ func problemOf(c *api.Component, k kind) warning.Problem {
 }
 
 // addReport counts one node's report of a problem.
-func addReport(list []problemapi.Entry, p warning.Problem, node string) []problemapi.Entry {
+func addReport(list []problemapi.Entry, c *api.Component, k kind, node string) []problemapi.Entry {
+	p := problemOf(c, k)
 	i := slices.IndexFunc(list, func(e problemapi.Entry) bool { return e.Code == p.Code && e.Subject == p.Subject })
 	if i < 0 {
 		i, list = len(list), append(list, problemapi.Entry{Problem: p})
 	}
 
 	e := &list[i]
-	e.Affected++
+	if k.ofNode {
+		e.Affected++
+	}
 	if !slices.Contains(e.Nodes, node) {
 		e.Nodes = append(e.Nodes, node)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/features/problems/problemapi"
 	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/sinks/definition"
 )
@@ -186,5 +187,17 @@ func TestAStrangerCannotFillTheList(t *testing.T) {
 	list := f.Problems()
 	if len(list) != 1 || list[0].Affected != 1000 || len(list[0].Details) != maxDetails {
 		t.Errorf("got %d problems: %.300v", len(list), list)
+	}
+}
+
+func TestADismissalOutlastsASecondWitnessButNotASecondFault(t *testing.T) {
+	for name, isWorse := range map[string]bool{"node c": false, "sink s": false, "clock": true, "memory": true} {
+		first := OfComponents([]NodeHealth{node("a", down(name, "x")), node("b")}, ago(0))
+		both := OfComponents([]NodeHealth{node("a", down(name, "x")), node("b", down(name, "x"))}, ago(0))
+
+		dismissal := problemapi.Dismiss(&first[0], problemapi.Signature{})
+		if covers := dismissal.Covers(&both[0]); covers == isWorse {
+			t.Errorf("%s: after a second node's report, the dismissal holds: %v", name, covers)
+		}
 	}
 }
