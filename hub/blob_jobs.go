@@ -21,13 +21,13 @@ import (
 // exports through blobs. No device id holds a slash.
 const blobJobsKey = "/blob-jobs"
 
-// newBlobJobs returns the hub's imports and exports through blobs.
+// newBlobJobs returns the hub's imports and exports through blobs. They leave out the assignments of sensors,
+// because a shared access policy starts them, and only an admin may assign a sensor.
 func (n *nodeServers) newBlobJobs() *transfer.Jobs {
 	return transfer.New(transfer.Options{
 		Settings: n.node, Containers: jobContainers{n.files.Containers()}, Sealer: n.sealer,
 		Registry: api.NewMover(api.MoverOptions{
 			Hub: api.NonAdminHub{Hub: n.node, Revoked: n.node.Revoked}, Moves: n.node, Configurations: n.node, Sealer: n.sealer, Trouble: n.disk.Trouble,
-			Sensors: n.features.sensorMoves(),
 		}),
 		Mine: func() bool { return n.node.Owns(n.node.PartitionOf(blobJobsKey)) },
 		Now:  n.Env.Clock.Now, Logger: n.Env.Logger,
