@@ -9,6 +9,10 @@ import (
 	"github.com/gemello/gemello/internal/duration"
 )
 
+// TooOld is the age at which a measurement becomes unusable for a rule without NoData. A device that reports
+// once a day stays within it.
+const TooOld = 26 * time.Hour
+
 // Rule is an alarm rule as a user wrote it. Exactly one of When and Silent is set.
 //
 // The YAML names are the keys in the configuration file. A field with a usage is also a flag of

@@ -13,9 +13,8 @@ import (
 )
 
 const (
-	// TooOld is the age at which a measurement becomes unusable for a rule without NoData. A device
-	// that reports once a day stays within it.
-	TooOld = 26 * windows.Hour
+	// TooOld is [alarm.TooOld] in ticks.
+	TooOld = windows.Tick(alarm.TooOld/time.Second) * windows.Second
 	// keepSilentKey is how long a silent key that is no device counts as lost, before it is forgotten.
 	keepSilentKey = 7 * windows.Day
 )

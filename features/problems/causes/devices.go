@@ -75,10 +75,8 @@ func (f *Facts) Silent() (named map[string]time.Duration, unnamed time.Duration)
 
 // patience returns how long a device may be silent before the rule misses it.
 func (r *Rule) patience() time.Duration {
-	const usual = 26 * time.Hour // see docs/reference/alarms.md
-
 	noData, _ := duration.Parse(r.NoData) // it is empty or valid
-	return cmp.Or(noData, usual)
+	return cmp.Or(noData, alarm.TooOld)
 }
 
 func (r *Rule) unnamedLosses() int64 {
