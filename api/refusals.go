@@ -37,6 +37,8 @@ type RefusedSignIn struct {
 	Certificate bool `json:"certificate,omitempty"`
 	// Resolved is set if the hub has admitted the device since, or has issued the certificate that it refused.
 	Resolved bool `json:"resolved,omitempty"`
+	// Registered is set if the hub has a device or module of this name. Anybody can try any name.
+	Registered bool `json:"registered,omitempty"`
 	// NamesOther is set if Reason can name another device, such as the gateway of this device.
 	NamesOther bool `json:"-"`
 }

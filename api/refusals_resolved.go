@@ -16,8 +16,8 @@ const (
 	disconnectWithin = 5 * time.Second
 )
 
-// markResolved marks the refusals of devices that the hub has admitted since. It asks the registry,
-// because the device may have come back through another node or protocol.
+// markResolved marks the refusals of devices that exist, and of those that the hub has admitted since. It asks
+// the registry, because the device may have come back through another node or protocol.
 func (a *Admin) markResolved(ctx context.Context, list []RefusedSignIn) {
 	if a.o.Hub == nil {
 		return
@@ -34,6 +34,8 @@ func (a *Admin) markResolved(ctx context.Context, list []RefusedSignIn) {
 		if _, ok := entries[ref]; !ok && device.ValidID(ref.Device) == nil && ctx.Err() == nil {
 			entries[ref], _ = a.o.Hub.Identity(ctx, ref) // the refusal stands if the device cannot be read
 		}
+
+		list[i].Registered = entries[ref].Identity.DeviceID != ""
 		if list[i].Certificate {
 			list[i].Resolved = issuedAfter(entries[ref].Identity.Issued, list[i].Time)
 		} else {

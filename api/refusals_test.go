@@ -37,6 +37,21 @@ func TestRefusalsAreListed(t *testing.T) {
 	apitest.WantAdminError(t, newAdminBench(t).Call("GET", "/api/v1/refusals", ""), 501, "NotImplemented")
 }
 
+func TestARefusalSaysWhetherItsDeviceExists(t *testing.T) {
+	b := newAdminBench(t, func(o *AdminOptions) { o.Refusals = &fakeRefusals{} })
+	isRegistered := func() bool {
+		return strings.Contains(b.Call("GET", "/api/v1/refusals", "").Body.String(), `"registered":true`)
+	}
+	if isRegistered() {
+		t.Error("a name that no device has counts as registered")
+	}
+
+	b.Call("PUT", "/api/v1/devices/d", "{}")
+	if !isRegistered() {
+		t.Error("a device does not count as registered")
+	}
+}
+
 func TestARefusalIsResolvedByALaterAdmission(t *testing.T) {
 	before, soon, later := apitest.Time.Add(-time.Second), apitest.Time.Add(time.Second), apitest.Time.Add(time.Minute)
 	for name, tt := range map[string]struct {

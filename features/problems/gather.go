@@ -12,7 +12,6 @@ import (
 
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
-	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/problems/causes"
 	"github.com/gemello/gemello/internal/nodecall"
 )
@@ -116,27 +115,8 @@ func (s *service) readSinks(ctx context.Context, c *rest.Call, f *causes.Facts) 
 	return nil
 }
 
-// readRefusals also finds out which of the rejected names belong to devices. Anybody can try any name.
 func (s *service) readRefusals(ctx context.Context, c *rest.Call, f *causes.Facts) error {
-	if err := s.get(ctx, c, "refusals", url.Values{"scope": {"cluster"}}, &struct{ Refusals *[]api.RefusedSignIn }{&f.Refusals}); err != nil {
-		return err
-	}
-
-	f.Strangers = map[string]bool{}
-	for _, r := range f.Refusals {
-		if _, known := f.Strangers[r.Device]; known || r.Resolved || r.Denied != "" {
-			continue
-		}
-
-		// A registered device usually has its registration ID as its device ID.
-		id := device.ParseRef(strings.TrimPrefix(r.Device, "registrations/")).Device
-		err := device.ValidID(id)
-		if err == nil {
-			_, err = s.p.Actors.Identity(ctx, device.Ref{Device: id})
-		}
-		f.Strangers[r.Device] = err != nil
-	}
-	return ctx.Err()
+	return s.get(ctx, c, "refusals", url.Values{"scope": {"cluster"}}, &struct{ Refusals *[]api.RefusedSignIn }{&f.Refusals})
 }
 
 // readNodes reads the health of all nodes.

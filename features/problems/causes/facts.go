@@ -23,9 +23,7 @@ type Facts struct {
 	AlarmSinks []string
 	History    []HistoryProblem
 	Refusals   []api.RefusedSignIn // the newest first
-	// Strangers has the names in Refusals that no device has.
-	Strangers map[string]bool
-	Fleet     Fleet
+	Fleet      Fleet
 }
 
 // Pipeline is the part of a pipeline's status that matters here. Like the next types, it decodes the JSON of

@@ -123,7 +123,7 @@ func TestEachCauseIsListedOnce(t *testing.T) {
 		},
 		{
 			name:  "an invented name",
-			facts: Facts{Strangers: map[string]bool{"x": true}, Refusals: []api.RefusedSignIn{{Device: "x", Time: ago(0), Reason: "no such device"}}},
+			facts: Facts{Refusals: []api.RefusedSignIn{{Device: "x", Time: ago(0), Reason: "no such device"}}},
 			want:  []string{"minor clientsRejected clients: The hub rejected client x: no such device."},
 		},
 		{
@@ -146,7 +146,7 @@ func TestEachCauseIsListedOnce(t *testing.T) {
 		{
 			name: "rejections that are over",
 			facts: Facts{Refusals: []api.RefusedSignIn{
-				{Device: "back", Time: ago(0), Resolved: true}, {Device: "gone", Time: ago(time.Hour)}, {Device: "expired", Time: ago(0), Disconnected: true, Count: 1},
+				{Device: "back", Time: ago(0), Resolved: true}, {Device: "gone", Registered: true, Time: ago(time.Hour)}, {Device: "expired", Time: ago(0), Disconnected: true, Count: 1},
 				{Address: "127.0.0.1:1", Time: ago(11 * time.Minute)}, {Device: "login home", Time: ago(11 * time.Minute)},
 			}},
 		},
@@ -154,7 +154,7 @@ func TestEachCauseIsListedOnce(t *testing.T) {
 			name: "rejections that go on",
 			facts: Facts{Refusals: []api.RefusedSignIn{
 				{Address: "127.0.0.1:1", Time: ago(5 * time.Minute), Reason: "unknown CA"}, {Address: "127.0.0.1:2", Time: ago(6 * time.Minute)},
-				{Device: "d1", Time: ago(11 * time.Minute), Reason: "wrong key; compare the keys"}, {Device: "d1", Time: ago(12 * time.Minute)},
+				{Device: "d1", Registered: true, Time: ago(11 * time.Minute), Reason: "wrong key; compare the keys"}, {Device: "d1", Registered: true, Time: ago(12 * time.Minute)},
 			}},
 			want: []string{
 				"major devicesRejected devices: The hub rejected device d1: wrong key.",
@@ -181,7 +181,7 @@ func TestEachCauseIsListedOnce(t *testing.T) {
 func TestAStrangerCannotFillTheList(t *testing.T) {
 	f := Facts{Now: ago(0)}
 	for i := range 1000 {
-		f.Refusals = append(f.Refusals, api.RefusedSignIn{Device: fmt.Sprint("d", i), Time: ago(0)})
+		f.Refusals = append(f.Refusals, api.RefusedSignIn{Device: fmt.Sprint("d", i), Registered: true, Time: ago(0)})
 	}
 
 	list := f.Problems()

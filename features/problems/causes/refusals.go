@@ -26,12 +26,11 @@ func (f *Facts) ofRefusals() (list []problemapi.Entry) {
 	var devices, others, denied []api.RefusedSignIn
 	for _, r := range f.Refusals {
 		age := f.Now.Sub(r.Time)
-		isDevice := r.Device != "" && !strings.HasPrefix(r.Device, "login ") && !f.Strangers[r.Device]
 
 		switch {
 		case r.Resolved, age >= deviceRetry:
 		case r.Disconnected && r.Count == 1: // such as a token that has expired, or a device that was just disabled
-		case isDevice && r.Denied == "":
+		case r.Registered:
 			devices = appendClient(devices, r)
 		case age >= clientRetry:
 		case r.Denied != "":
