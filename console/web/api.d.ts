@@ -1744,6 +1744,8 @@ export interface components {
             denied?: "publish" | "subscribe";
             /** @description The hub refused a request for a certificate. */
             certificate?: boolean;
+            /** @description The hub has a device or module of this name. It is not set together with `denied`. */
+            registered?: boolean;
             /** @description The hub has admitted the device since. With `certificate`, it has issued the device a certificate since. */
             resolved?: boolean;
         };
