@@ -14,6 +14,10 @@ import (
 // orphanedWills returns the function that stores the will of a killed node's device as its telemetry.
 func orphanedWills(p *hub.Parts) func(context.Context, bus.Principal, string, *bus.Will) {
 	return func(ctx context.Context, who bus.Principal, generation string, will *bus.Will) {
+		if will.Message.Retain && len(will.Message.Payload) == 0 { // it only clears a retained message
+			return
+		}
+
 		report := func(err error) {
 			if err != nil {
 				p.Logger.Warn("cannot store the will of a device as its telemetry", "device", who.Name, "err", err)

@@ -189,7 +189,7 @@ func (c *connect) identify(generic, encrypted bool) (ingest.Credentials, error) 
 	return cred, nil
 }
 
-// will builds the telemetry that the will stands for; nil without a will.
+// will builds the telemetry that the will stands for; nil without a will, or if the will is no telemetry.
 func (c *connect) will(id identity, generic, wrap bool) (*ingest.Message, error) {
 	if !c.hasWill {
 		return nil, nil
@@ -211,6 +211,9 @@ func (c *connect) will(id identity, generic, wrap bool) (*ingest.Message, error)
 	var err error
 	if other {
 		p := publication{body: c.willPayload, retain: c.willRetain, props: &c.willProps}
+		if p.clearsRetained() {
+			return nil, nil
+		}
 		m, size, err = id.genericTelemetry(string(c.willTopic), p, wrap, extra)
 	} else {
 		m.Body = ownCopy(c.willPayload)

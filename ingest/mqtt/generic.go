@@ -83,6 +83,12 @@ func (c *conn) publishOther(kind topicKind, p publication) error {
 	if c.replay != nil && ok && c.isRepeat(shared, p) {
 		return c.shareAlone(shared, p, codeSuccess)
 	}
+	if p.clearsRetained() {
+		if !ok {
+			return c.acknowledge(p, codeSuccess)
+		}
+		return c.shareAlone(shared, p, codeSuccess)
+	}
 	size += len(msg.Body)
 	if size > ingest.MaxMessage {
 		if !ok {
@@ -100,6 +106,9 @@ func (c *conn) publishOther(kind topicKind, p publication) error {
 	}
 	return err
 }
+
+// clearsRetained reports whether a message only clears the retained message of its topic, and thus is no reading.
+func (p *publication) clearsRetained() bool { return p.retain && len(p.body) == 0 }
 
 // genericTelemetry returns the telemetry for a message with a generic topic, and what its bag counts for
 // in ingest.MessageSize. If wrap is set, a bare value becomes a JSON object, unless the object would be

@@ -125,7 +125,7 @@ func TestGenericTopicBecomesAProperty(t *testing.T) {
 		{topic: "a", body: "21.5", bag: "topic=a"},
 		{topic: "a", body: `{"t":`, bag: "topic=a"},
 		{topic: "a", body: "{\"t\":\"\xff\"}", bag: "topic=a"},
-		{topic: "a", flags: 1, bag: "topic=a&mqtt-retain=true"},
+		{topic: "a", body: "1", flags: 1, bag: "topic=a&mqtt-retain=true"},
 		{topic: "/Büro/a&$.cdid=e/", bag: "topic=%2FB%C3%BCro%2Fa%26%24.cdid%3De%2F"},
 		{topic: "devices/kitchen/temperature", bag: "topic=devices%2Fkitchen%2Ftemperature"},
 		{topic: "a", props: append(user("Topic", "b"), user("k", "v")...), bag: "topic=a&k=v"},

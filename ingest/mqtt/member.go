@@ -135,7 +135,7 @@ func (c *conn) joinAtConnect(ctx context.Context, msg *connect) (present bool, e
 	if !subscribes && will == nil && !c.s.broker.HasSession(c.principal()) {
 		return c.resumed, nil
 	}
-	if will != nil {
+	if will != nil && c.will != nil {
 		will.Bag = c.will.Bag
 		if !slices.Equal(c.will.Body, will.Message.Payload) {
 			will.Telemetry = c.will.Body

@@ -49,3 +49,34 @@ func TestABridgesRepeatReachesSubscribersButIsNoTelemetry(t *testing.T) {
 		})
 	}
 }
+
+func TestClearingARetainedMessageReachesSubscribersButIsNoTelemetry(t *testing.T) {
+	const retained = 2 | 1
+	f := startBroker(t)
+	client, link, session := f.device(hello{})
+	for i, body := range []string{"", "next"} {
+		client.publish(retained, "d/t", uint16(i+1), body)
+		client.Acked(uint16(i + 1))
+	}
+
+	if m := f.shared(session, 2)[0]; !m.Retain || len(m.Payload) > 0 {
+		t.Errorf("subscribers get %+v", m)
+	}
+	if m := take(f.fixture, link.published, "telemetry"); string(m.Body) != "next" {
+		t.Errorf("the first telemetry is %q", m.Body)
+	}
+}
+
+func TestWithoutABrokerNeitherAMessageNorAWillThatClearsIsTelemetry(t *testing.T) {
+	const retained, retainedWill = 2 | 1, 0x20
+	f := startGeneric(t)
+	client, _ := f.connect(hello{will: "d/lwt", flags: retainedWill})
+	link := f.link()
+	client.publish(retained, "d/t", 1, "")
+	client.Acked(1)
+	client.Conn.Close()
+
+	if will := take(f, link.ended, "end").will; will != nil || len(link.published) > 0 {
+		t.Errorf("the will is %+v, and %d messages are stored", will, len(link.published))
+	}
+}
