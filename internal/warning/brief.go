@@ -6,31 +6,21 @@ import (
 	"unicode/utf8"
 )
 
-const (
-	// maxClause is the length of a short sentence, in characters.
-	maxClause = 100
-	// maxBrief also leaves room for a path, or for another server's error.
-	maxBrief = 200
-)
+// maxClause is the length of a sentence in characters, with room for a path or for another server's error.
+const maxClause = 200
 
-// Clause shortens a long message for a list. It leaves out the advice after the first semicolon, and the words that
-// make the rest longer than a short sentence.
+// Clause shortens a long message to one whole sentence. It leaves out the advice after the first semicolon. If the
+// rest is still long, only its main clause remains.
 func Clause(message string) string {
-	first, _, _ := strings.Cut(message, "; ")
-	return shorten(first, maxClause)
-}
-
-func shorten(text string, most int) string {
-	chars := []rune(text)
-	if len(chars) <= most {
-		return text
+	clause, _, _ := strings.Cut(strings.Join(strings.Fields(message), " "), "; ")
+	if utf8.RuneCountInString(clause) <= maxClause {
+		return clause
 	}
 
-	start := string(chars[:most])
-	if space := strings.LastIndexByte(start, ' '); space > 0 {
-		start = start[:space]
+	for _, joint := range []string{": ", " (", ", because ", ", so ", ", and ", ", but ", ", which "} {
+		clause, _, _ = strings.Cut(clause, joint)
 	}
-	return strings.TrimRight(start, ",:") + "…"
+	return clause
 }
 
 // Sentence returns a text with a capital letter and a full stop. A first word that is a command, a key or
@@ -52,16 +42,10 @@ func Sentence(text string) string {
 	return text + "."
 }
 
-// Brief returns the first clause of a long explanation as a short sentence, and the remaining clauses.
-func Brief(text string) (sentence, rest string) {
-	clause, rest, _ := strings.Cut(strings.Join(strings.Fields(text), " "), "; ")
-	return Sentence(shorten(clause, maxBrief)), rest
-}
-
 // Explained returns p with the first clause of a long explanation as its message. If that leaves
 // something out, the details begin with the whole explanation.
 func (p Problem) Explained(text string) Problem {
-	p.Message, _ = Brief(text)
+	p.Message = Sentence(Clause(text))
 	if whole := Sentence(text); whole != p.Message {
 		p.Details = append([]string{whole}, p.Details...)
 	}

@@ -14,9 +14,10 @@ func problemsOf(r *alarm.Rule, s *engine.RuleStatus, sinks []string) (list []war
 	subject := "rule " + r.Name
 
 	if text := missingSink(r, sinks); text != "" {
-		message, advice := warning.Brief(text)
+		message, advice, _ := strings.Cut(text, "; ")
 		list = append(list, warning.Problem{
-			Code: "ruleSinkMissing", Subject: subject, Severity: warning.Major, Message: message, Action: warning.Sentence(advice),
+			Code: "ruleSinkMissing", Subject: subject, Severity: warning.Major,
+			Message: warning.Sentence(message), Action: warning.Sentence(advice),
 		})
 	}
 

@@ -89,17 +89,16 @@ func problemOf(c *api.Component, k kind) warning.Problem {
 
 	// Some advice has several clauses, of which the first is the action.
 	next := cmp.Or(c.Next, k.action, "look for the reason in the node's log messages")
-	if _, advice := warning.Brief(c.Cause); k.adviceInCause && advice != "" {
+	if _, advice, _ := strings.Cut(c.Cause, "; "); k.adviceInCause && advice != "" {
 		next = advice
 	}
-	action, more := warning.Brief(next)
-	p.Action = action
+	p.Action = warning.Sentence(warning.Clause(next))
 
 	if c.Impact != "" {
 		p.Details = append(p.Details, warning.Sentence(c.Impact))
 	}
-	if more != "" {
-		p.Details = append(p.Details, warning.Sentence(next))
+	if whole := warning.Sentence(next); whole != p.Action {
+		p.Details = append(p.Details, whole)
 	}
 	return p.Explained(k.lead + cmp.Or(c.Cause, "its state is "+string(c.State)))
 }

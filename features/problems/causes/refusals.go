@@ -81,10 +81,9 @@ func rejection(code, subject, format, noun string, refusals []api.RefusedSignIn)
 	p.Message = fmt.Sprintf(format, plural.Count(len(refusals), noun)) + "."
 
 	if only := &refusals[0]; len(refusals) == 1 {
-		var advice string
-		p.Message, advice = warning.Brief(fmt.Sprintf(format, noun+" "+clientOf(only)) + ": " + only.Reason)
-		if advice != "" {
-			p.Action, _ = warning.Brief(advice)
+		p.Message = warning.Sentence(warning.Clause(fmt.Sprintf(format, noun+" "+clientOf(only)) + ": " + only.Reason))
+		if _, advice, _ := strings.Cut(only.Reason, "; "); advice != "" {
+			p.Action = warning.Sentence(warning.Clause(advice))
 		}
 	}
 
