@@ -23,8 +23,9 @@ func (t *Tracker) notePresent(r *Rule, o *Observation) {
 
 	// An alarm that goes by arrival must remember the time of a late reading, or the rest of the upload would seem older.
 	isLate := !r.usesEventTime() && at < e.since-windows.Minute
+	isOfRaising := at <= e.since && !isLate
 	switch {
-	case old == nil && at <= e.since && !isLate && bytes.Equal(values, e.values): // the message has raised the alarm
+	case old == nil && isOfRaising && bytes.Equal(values, e.values): // the message has raised the alarm
 		return
 	case old != nil && at < old.start-r.presentSlack(): // a late upload
 		return
