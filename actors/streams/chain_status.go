@@ -33,10 +33,9 @@ func (rn *Runner) warnOfChains(s *Status, queries []*sql.Query) {
 
 	c := rn.chains.Load()
 	for _, l := range c.linksOf(d, queries) {
-		problem, text := rn.linkWarning(d, l)
-		s.warn(problem, WithWarning(nil, text)...)
+		s.warnOf(rn.linkWarning(d, l))
 		if d.Repair > 0 {
-			s.warn(skipsCorrections, WithWarning(nil, c.lostCorrections(l.leaf, map[*output]bool{}))...)
+			s.warnOf(skipsCorrections, c.lostCorrections(l.leaf, map[*output]bool{}))
 		}
 	}
 
@@ -46,7 +45,7 @@ func (rn *Runner) warnOfChains(s *Status, queries []*sql.Query) {
 		}
 		if writer := cmp.Or(c.former[leaf.Source], rn.Settings.Course(d.Name).DeletedWriters[leaf.Source]); writer != "" {
 			text := clockDecides(writer, leaf.Source, "that writer was deleted or has another output; apply the writer again, or delete this pipeline")
-			s.warn(ownClock, WithWarning(nil, text)...)
+			s.warnOf(ownClock, text)
 		}
 	}
 }

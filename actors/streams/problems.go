@@ -7,7 +7,6 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
-	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
@@ -111,6 +110,9 @@ func (s *Status) warn(p warning.Problem, warnings ...pipeline.Warning) {
 	}
 }
 
+// warnOf is warn for one text, which may be empty.
+func (s *Status) warnOf(p warning.Problem, text string) { s.warn(p, WithWarning(nil, text)...) }
+
 // warnOfDefinition adds the warnings that follow from the query and the settings alone.
 func (s *Status) warnOfDefinition(warnings []pipeline.Warning) {
 	if len(warnings) == 0 {
@@ -120,46 +122,59 @@ func (s *Status) warnOfDefinition(warnings []pipeline.Warning) {
 	s.warn(warning.Problem{
 		Code: "doubtfulQuery", Severity: warning.Minor, Affected: int64(len(warnings)),
 		Message: warning.Clause(warnings[0].Message),
-		Action:  fmt.Sprintf("correct the %s that 'gemello pipeline show %s' names", plural.Count(len(warnings), "place"), s.Definition.Name),
+		Action:  fmt.Sprintf("correct what 'gemello pipeline show %s' names", s.Definition.Name),
 	}, warnings...)
 }
 
 // warnOfState adds the warnings about state that is lost, or has only one copy.
 func (s *Status) warnOfState(found []StateProblem) {
 	for _, f := range found {
-		p := warning.Problem{
-			Code: "stateUnprotected", Severity: warning.Minor,
-			Message: "retention has deleted input of the pipeline's state, which is now on only one disk",
-			Action:  "keep all nodes and their data directories until the node has written a snapshot",
+		if f.LostAt.IsZero() {
+			s.warnOf(unprotectedState, f.Text)
+			continue
 		}
-		if !f.LostAt.IsZero() { // the doubts of a table with windows have the same cause and code
-			p = warning.Problem{
-				Code: doubts.IncompleteRows, Severity: warning.Major,
-				Message: "rows may be incomplete or missing, because retention deleted input of the pipeline",
-				Action:  fmt.Sprintf("compute them from the history with 'gemello pipeline repair %s' or 'gemello sql'", s.Definition.Name),
-			}
-		}
-		s.warn(p, WithWarning(nil, f.Text)...)
+
+		s.loss = f
+		s.warnOf(warning.Problem{ // the doubts of a table with windows have the same cause and code
+			Code: doubts.IncompleteRows, Severity: warning.Major,
+			Message: "rows may be incomplete or missing, because retention deleted input of the pipeline",
+			Action:  fmt.Sprintf("compute them from the history with 'gemello pipeline repair %s' or 'gemello sql'", s.Definition.Name),
+		}, f.Text)
 	}
+}
+
+// ForgetLoss removes the warning about lost state if a repair has run since the loss. The doubts of the pipeline's
+// tables then say which rows are still incomplete.
+func (s *Status) ForgetLoss(hasRepairedSince func(time.Time) bool) {
+	if s.loss.LostAt.IsZero() || !hasRepairedSince(s.loss.LostAt) {
+		return
+	}
+
+	s.Warnings = slices.DeleteFunc(s.Warnings, func(w pipeline.Warning) bool { return w.Message == s.loss.Text })
+	s.warningProblems = slices.DeleteFunc(s.warningProblems, func(p warning.Problem) bool { return p.Code == doubts.IncompleteRows })
 }
 
 // warnOfGaps adds the gaps of a course that the status still reports.
 func (s *Status) warnOfGaps(course *settings.Course, now time.Time) {
 	for _, gap := range course.Gaps {
-		if !now.Before(gap.Until) || gap.IsDoubt() { // the repairs report the doubts
-			continue
+		if now.Before(gap.Until) && !gap.IsDoubt() { // the repairs report the doubts
+			s.warnOf(inexactRows, gap.Text)
 		}
-
-		s.warn(warning.Problem{
-			Code: "inexactRows", Severity: warning.Minor, Affected: 1,
-			Message: "rows around an edit, a restore or a gain of partitions may be wrong or missing",
-			Action:  "check those rows with 'gemello sql', and correct them with 'gemello pipeline repair'",
-		}, WithWarning(nil, gap.Text)...)
 	}
 }
 
 // The problems whose warnings have all particulars.
 var (
+	unprotectedState = warning.Problem{
+		Code: "stateUnprotected", Severity: warning.Minor,
+		Message: "retention has deleted input of the pipeline's state, which is now on only one disk",
+		Action:  "keep all nodes and their data directories until the node has written a snapshot",
+	}
+	inexactRows = warning.Problem{
+		Code: "inexactRows", Severity: warning.Minor, Affected: 1,
+		Message: "rows around an edit, a restore or a gain of partitions may be wrong or missing",
+		Action:  "check those rows with 'gemello sql', and correct them with 'gemello pipeline repair'",
+	}
 	ownClock = warning.Problem{
 		Code: "chainFollowsClock", Severity: warning.Major,
 		Message: "rows may count in the wrong window, because the pipeline cannot follow its source's writer",
@@ -209,11 +224,9 @@ func (rn *Runner) noteRecords(s *Status, counts remark.Tally, merged bool) {
 	queries, _ := rn.catalog.PlanFor(&s.Definition, !merged) // its topics are known
 	s.records, s.remedies = counts, pipelines.RemediesOf(&s.Definition, queries, rn.catalog.EnrichmentKeys())
 
-	// A driver or a sensor rule is the remedy for these kinds. If it has not helped, the next message says so.
+	// If a new driver or sensor rule has not helped, the next message says so.
 	s.ForgetRecords(func(c remark.Count) bool {
-		isOfSeries := c.Kind == remark.OtherTopic || c.Kind == remark.SameTime
-		isOfPayload := s.remedies.Devices && (c.Kind == remark.NoTime || c.Kind == remark.Unreadable)
-		return (isOfSeries || isOfPayload) && c.Last != 0 && c.Last.Time().Before(rn.lastChangeOfDrivers())
+		return s.remedies.DriverHelps(c.Kind) && c.Last != 0 && c.Last.Time().Before(rn.lastChangeOfDrivers())
 	})
 }
 

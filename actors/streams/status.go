@@ -40,6 +40,7 @@ type Status struct {
 
 	now             windows.Tick
 	warningProblems []warning.Problem // have the Warnings as their details
+	loss            StateProblem      // the zero value if no state is lost
 	waitingEdit     string            // see waitingEditNote
 	records         remark.Tally      // what the pipeline has not used as it was sent in the last seven days
 	remedies        remark.Remedies
@@ -143,7 +144,7 @@ func (rn *Runner) PipelineStatus(ctx context.Context, d pipelines.Definition, se
 	s.showIdleWatermarks()
 
 	for _, topic := range s.foreign {
-		s.warn(ownClock, WithWarning(nil, rn.foreignWarning(&d, t.Plan, topic))...)
+		s.warnOf(ownClock, rn.foreignWarning(&d, t.Plan, topic))
 	}
 	s.warn(silentWriter, rn.emptyWriterWarnings(ctx, &s, t.Plan)...)
 
@@ -162,7 +163,7 @@ func (rn *Runner) addKnownWarnings(s *Status, t *catalog.Compiled, course *setti
 
 	for _, r := range d.References.List() {
 		if problem := rn.Tables.Problem(pipeline.ReferenceKey(d.Name, r.Name)); problem != "" && r.Topic != "" {
-			s.warn(staleReference, WithWarning(nil, "the reference "+r.Name+" may be incomplete or outdated: "+problem)...)
+			s.warnOf(staleReference, "the reference "+r.Name+" may be incomplete or outdated: "+problem)
 		}
 	}
 }

@@ -3,6 +3,7 @@ package streams
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
@@ -18,6 +19,19 @@ func TestAWaitingEditAdvisesWhatItsUserCanDo(t *testing.T) {
 		got := waitingEditNote(&course, &pipelines.Definition{Query: "new", Messages: isModule})
 		if !strings.HasPrefix(got, "note: ") || !strings.HasSuffix(got, want) {
 			t.Errorf("got %v, want the advice %q", got, want)
+		}
+	}
+}
+
+func TestLostStateIsAProblemUntilARepairHasRun(t *testing.T) {
+	lostAt := time.Unix(1000, 0)
+	for repairedAt, want := range map[time.Time]int{lostAt.Add(-time.Hour): 1, lostAt.Add(time.Hour): 0} {
+		var s Status
+		s.warnOfState([]StateProblem{{Pipeline: "p", LostAt: lostAt, Text: "input is lost"}})
+		s.ForgetLoss(repairedAt.After)
+
+		if len(s.Problems()) != want || len(s.Remarks()) != want {
+			t.Errorf("after a repair at %v, the problems are %+v, and the remarks %q", repairedAt, s.Problems(), s.Remarks())
 		}
 	}
 }

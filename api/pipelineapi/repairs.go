@@ -18,6 +18,8 @@ type Repairs interface {
 	Request(ctx context.Context, name string, r RepairRequest, by device.Audit) (Repair, error)
 	// Describe adds the state of their repairs and their doubtful windows to pipelines, and the remarks and problems that follow.
 	Describe(ctx context.Context, pipelines []Pipeline)
+	// IsCorrected reports whether the owner has voided or corrected the counted readings.
+	IsCorrected(c remark.Count) bool
 	// CheckSoFar refuses definitions with which the open windows of some pipeline could not be computed.
 	CheckSoFar(ctx context.Context, defs []pipeline.Definition) error
 }
@@ -67,6 +69,8 @@ type Repair struct {
 	// Totals has the numeric columns of the compared rows.
 	Totals []ColumnTotal `json:"totals,omitempty"`
 }
+
+func (r *Repair) hasTakenEffect() bool { return r.State == RepairDone && !r.DryRun }
 
 // RepairResult says what repairs have done with the rows that they compared.
 type RepairResult struct {
@@ -157,9 +161,19 @@ func (s *RepairStatus) HasCured(c remark.Count) bool {
 	}
 
 	return slices.ContainsFunc(s.Requests, func(r Repair) bool {
-		hasWrittenRange := r.State == RepairDone && !r.DryRun && !r.Doubtful && len(r.Kept) == 0
+		hasWrittenRange := r.hasTakenEffect() && !r.Doubtful && len(r.Kept) == 0
 		covers := windows.Between(windows.TickOf(r.From), windows.TickOf(r.To)).Covers(times)
 		recurs := slices.ContainsFunc(r.Findings, func(p warning.Problem) bool { return p.Code == c.Kind.Code() })
 		return hasWrittenRange && covers && !recurs
 	})
+}
+
+// HasRunSince reports whether rows have been repaired or accepted after a time. The status may be nil.
+func (s *RepairStatus) HasRunSince(t time.Time) bool {
+	if s == nil {
+		return false
+	}
+
+	isLater := func(r Repair) bool { return r.hasTakenEffect() && r.Created.After(t) }
+	return s.Newest.After(t) || slices.ContainsFunc(s.Requests, isLater)
 }

@@ -5,17 +5,37 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/gemello/gemello/features/history/corrections"
 	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/persistence/backupstore"
 	"github.com/gemello/gemello/persistence/destination"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/remark"
 )
 
 // Exports is what the feature offers to other features. The feature fills it in each time it opens.
 type Exports struct {
 	keeper *keeper
 	reader history.Reader
+
+	corrections *corrections.Store
+}
+
+// Corrections returns the voids and corrections of a device, as far as this node knows them.
+func (e *Exports) Corrections(deviceID string) (all []remark.Correction) {
+	if e.corrections == nil {
+		return nil
+	}
+
+	set, _ := e.corrections.Known() // queries report a correction that cannot be read
+	list, _ := set.Of(deviceID)
+	for i := range list {
+		c := &list[i]
+		all = append(all, remark.Correction{Made: windows.TickOf(time.UnixMilli(c.Time)), Measured: c.Measured.Span(), Readings: c.Readings})
+	}
+	return all
 }
 
 // Reader returns a reader that opens any source, without a user's rights or share.

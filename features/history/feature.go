@@ -109,7 +109,7 @@ func open(p *hub.Parts, exports *Exports, needs Needs, adapt func(*recorder.Opti
 		return nil, err // the keeper has not done any I/O yet
 	}
 	hooks.Past, exports.keeper = queries, edit.keeper
-	exports.reader = queries.Reader
+	exports.reader, exports.corrections = queries.Reader, rewriting.corrections
 	rewriting.Reader, rewriting.Pace = queries.Reader, queries.Budget.Pace
 	rewriting.Facts, rewriting.Announce = witness.Store{Settings: p.Actors.SharedSettings()}, rewriting.announce
 	rewriting.amendments = newAmendments(p, needs, queries, rewriting)

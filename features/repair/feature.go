@@ -22,12 +22,15 @@ import (
 	"github.com/gemello/gemello/sql/past/recompute"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows/doubts"
+	"github.com/gemello/gemello/windows/remark"
 )
 
 // Needs is what the feature uses of other features. All fields are required.
 type Needs struct {
 	// Types returns the service that applies device types to stored messages, or nil.
 	Types func() pastsql.Types
+	// Corrections returns the voids and corrections of a device.
+	Corrections func(deviceID string) []remark.Correction
 }
 
 // Exports is what the feature offers to other features. The feature fills it in each time it opens.
@@ -133,7 +136,7 @@ func options(p *hub.Parts, needs Needs) leader.Options {
 			}
 			return nil
 		},
-		Now: p.Past.Now, Trouble: p.Trouble, Logger: p.Logger, Registerer: p.Registerer,
+		Corrections: needs.Corrections, Now: p.Past.Now, Trouble: p.Trouble, Logger: p.Logger, Registerer: p.Registerer,
 	}
 	if p.OtherNodes != nil {
 		o.AskLeader = p.Actors.AskPartitionZero

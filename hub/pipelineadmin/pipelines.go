@@ -59,7 +59,11 @@ func (p Pipelines) withRepairs(ctx context.Context, list []streams.Status) []pip
 	}
 
 	for i := range list {
+		if p.Repairs != nil && list[i].Definition.Repair > 0 { // without that setting, a void leaves the rows wrong
+			list[i].ForgetRecords(p.Repairs.IsCorrected)
+		}
 		list[i].ForgetRecords(out[i].Repairs.HasCured)
+		list[i].ForgetLoss(out[i].Repairs.HasRunSince)
 		addRemarks(&out[i], &list[i])
 	}
 	return out

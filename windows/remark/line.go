@@ -14,6 +14,14 @@ import (
 // A noun is what a kind counts, in the singular and the plural.
 type noun struct{ one, several string }
 
+// of returns the form that follows a number.
+func (n noun) of(count int64) string {
+	if count == 1 {
+		return n.one
+	}
+	return n.several
+}
+
 var (
 	record    = noun{"record", "records"}
 	value     = noun{"value", "values"}
@@ -137,10 +145,6 @@ func (t Tally) sorted() []Count {
 
 func (c *Count) line(r Remedies) string {
 	w := wordingOf(c.Kind)
-	subject := w.noun.several
-	if c.N == 1 {
-		subject = w.noun.one
-	}
 	number := strconv.FormatInt(c.N, 10)
 	if c.Rough {
 		number = "about " + number
@@ -158,7 +162,7 @@ func (c *Count) line(r Remedies) string {
 	if c.Example != "" {
 		what += " (" + c.Example + ")"
 	}
-	return fmt.Sprintf("%s %s %s; %s", number, subject, what, advice)
+	return fmt.Sprintf("%s %s %s; %s", number, w.noun.of(c.N), what, advice)
 }
 
 // withMember puts the member that tells two series apart into some advice.

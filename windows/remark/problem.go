@@ -31,7 +31,7 @@ var (
 //
 //   - A repair counts a record of LeftToRepair.
 //   - A record of PastRepair puts its rows in doubt, and that doubt ends with the repair.
-//   - Gap and Implausible are what the query asks for with HOLD and the second argument of INCREASE.
+//   - Implausible is what the query asks for with the second argument of INCREASE.
 //   - Databases write infinity as a time that is OutOfRange.
 var causes = []cause{
 	{code: "lateRecords", severity: warning.Major, kinds: []Kind{Late, OutOfOrder, Backlog, PastGrace}, noun: record,
@@ -66,6 +66,8 @@ var causes = []cause{
 		what: "lost digits as a float", action: "let the producer send the value as a string or as a long"},
 	{code: "counterRestarts", severity: warning.Minor, kinds: []Kind{Restart}, noun: noun{"drop of a counter", "drops of a counter"},
 		what: "counted as a restart from zero", action: "run 'gemello pipeline upgrade PIPELINE', after which INCREASE skips glitches"},
+	{code: "counterGaps", severity: warning.Major, kinds: []Kind{Gap}, noun: noun{"step of a counter", "steps of a counter"},
+		what: "spanned a gap longer than HOLD, so the total is too low", action: "make HOLD longer than the gap, and repair those windows"},
 	{code: "counterSpikes", severity: warning.Minor, kinds: []Kind{Spike}, noun: noun{"spike or dip of a counter", "spikes or dips of a counter"},
 		what: "made two rows wrong, although their sum is right", action: "remove the wrong readings with 'gemello history void'"},
 	{code: "actorFailed", severity: warning.Major, kinds: []Kind{ActorFailed}, noun: call,
@@ -102,9 +104,12 @@ func (k Kind) Code() string {
 }
 
 // isNote reports whether a count needs no attention, because of its kind or because its events have stopped.
-func (c *Count) isNote(now windows.Tick) bool {
+func (c *Count) isNote(now windows.Tick, r Remedies) bool {
 	const quiet = 26 * windows.Hour // a daily upload is not always on time
-	return causeOf(c.Kind) == nil || cmp.Or(c.Last, now) < now-quiet
+	hasStopped := cmp.Or(c.Last, now) < now-quiet
+	mayBeFilled := c.Kind == Gap && r.Repairing // by late readings, and a repair then counts the step
+
+	return causeOf(c.Kind) == nil || hasStopped || mayBeFilled
 }
 
 // LastingLines is [Tally.LinesWith] for a tally of several days. The lines that need no attention come last, and
@@ -112,7 +117,7 @@ func (c *Count) isNote(now windows.Tick) bool {
 func (t Tally) LastingLines(prefix string, now windows.Tick, r Remedies) []string {
 	var warnings, notes []string
 	for _, c := range t.sorted() {
-		if c.isNote(now) {
+		if c.isNote(now, r) {
 			notes = append(notes, Note+prefix+c.line(r))
 		} else {
 			warnings = append(warnings, prefix+c.line(r))
@@ -124,7 +129,7 @@ func (t Tally) LastingLines(prefix string, now windows.Tick, r Remedies) []strin
 // Problems returns a problem of a pipeline for each cause that needs attention. Its details are the lines of
 // [Tally.LastingLines].
 func (t Tally) Problems(pipeline, prefix string, now windows.Tick, r Remedies) (list []warning.Problem) {
-	counts := slices.DeleteFunc(t.sorted(), func(c Count) bool { return c.isNote(now) })
+	counts := slices.DeleteFunc(t.sorted(), func(c Count) bool { return c.isNote(now, r) })
 	totals := map[string]int64{}
 	for _, c := range counts {
 		totals[c.Kind.Code()] += c.N
@@ -146,10 +151,7 @@ func (t Tally) Problems(pipeline, prefix string, now windows.Tick, r Remedies) (
 func Subject(pipeline string) string { return "pipeline " + pipeline }
 
 func (c *cause) message(n int64) string {
-	if n == 1 {
-		return "1 " + c.noun.one + " " + c.what
-	}
-	return strconv.FormatInt(n, 10) + " " + c.noun.several + " " + c.what
+	return strconv.FormatInt(n, 10) + " " + c.noun.of(n) + " " + c.what
 }
 
 // Without returns a settled copy of the tally that lacks the counts for which a condition holds.
@@ -166,4 +168,45 @@ func (c *Count) Times() windows.Span {
 		return windows.Span{}
 	}
 	return windows.Between(min(c.Oldest, c.Last), c.Last)
+}
+
+// A Correction has voided or changed some readings of a device.
+type Correction struct {
+	Made     windows.Tick
+	Measured windows.Span
+	Readings int64
+}
+
+// IsCorrected reports whether the count is of spikes, and the corrections of their devices account for all of them.
+func (c *Count) IsCorrected(correctionsOf func(deviceID string) []Correction) bool {
+	if c.Kind != Spike {
+		return false
+	}
+
+	var total int64
+	for _, s := range c.Senders {
+		n := c.spikesIn(correctionsOf(s.Name))
+		if n < s.N {
+			return false
+		}
+		total += n
+	}
+	return total >= c.N
+}
+
+// spikesIn returns how many of the counted spikes the corrections of one device can have removed.
+func (c *Count) spikesIn(corrections []Correction) (n int64) {
+	// A reading without a type has the time of its arrival, and the device's clock may be ahead of that.
+	times := c.Times().Widen(windows.Minute, 0)
+
+	for _, k := range corrections {
+		switch {
+		case !k.Measured.Overlaps(times):
+		case k.Made < c.Last: // the void of a long range must not hide the spikes that follow it
+			n++
+		default:
+			n += k.Readings
+		}
+	}
+	return n
 }

@@ -53,3 +53,37 @@ func TestTheTimesOfACountBeginWithItsOldestRecord(t *testing.T) {
 		t.Errorf("the times are %v, want %v", got, want)
 	}
 }
+
+func TestAStepThatNoRepairWillCountIsAProblem(t *testing.T) {
+	var tally Tally
+	tally.Add(&Event{Kind: Gap, Span: windows.Day})
+
+	if got := tally.Problems("p", "", 0, Remedies{}); len(got) != 1 || got[0].Code != "counterGaps" {
+		t.Errorf("the problems are %+v", got)
+	}
+}
+
+func TestSpikesAreCorrectedOnceEachHasAVoid(t *testing.T) {
+	const day = windows.Day
+	spikes := Count{Kind: Spike, N: 2, Oldest: 5 * day, Last: 7 * day, Senders: []Sender{{Name: "m", N: 2}}}
+	void := func(measured, made windows.Tick, readings int64) Correction {
+		return Correction{Measured: windows.Instant(measured), Made: made, Readings: readings}
+	}
+
+	for _, c := range []struct {
+		name  string
+		voids []Correction
+		want  bool
+	}{
+		{name: "no void"},
+		{name: "one of two", voids: []Correction{void(5*day, 8*day, 1)}},
+		{name: "older readings", voids: []Correction{void(day, 8*day, 2)}},
+		{name: "a spike after a long void", voids: []Correction{void(5*day, 6*day, 9)}},
+		{name: "both at once", voids: []Correction{void(5*day, 8*day, 2)}, want: true},
+		{name: "each before it was taken back", voids: []Correction{void(5*day, 5*day, 1), void(6*day, 6*day, 1)}, want: true},
+	} {
+		if got := spikes.IsCorrected(func(string) []Correction { return c.voids }); got != c.want {
+			t.Errorf("%s: got %v", c.name, got)
+		}
+	}
+}

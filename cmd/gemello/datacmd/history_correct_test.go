@@ -208,3 +208,16 @@ func TestAnErasureReachesTheTagsOfADeletedDevice(t *testing.T) {
 	}
 	m.Expect(t, cli.ExitFailed, "", "twin periods m1", "not found")
 }
+
+func TestTheProblemOfASpikeEndsWithItsVoid(t *testing.T) {
+	m := startMeters(t, "SELECT deviceId, INCREASE(energy) AS kwh INTO daily FROM devices TIMESTAMP BY $time "+
+		"GROUP BY deviceId, TumblingWindow(day, 1) HOLD Duration(day, 2)")
+	isListed := func() bool { return strings.Contains(m.Must(t, "problems", "--json"), "counterSpikes") }
+
+	spike := fmt.Sprintf(`{"time":"%sT23:00:00Z","energy":9000}`, m.days[1])
+	m.Expect(t, cli.ExitDone, spike, "history import - --raw --time-column time --device m1")
+	cmdtest.Poll(t, "the spike is a problem", isListed)
+
+	m.Must(t, "history", "void", "m1", "--from", m.days[1]+"T22:00:00Z", "--to", m.days[2]+"T00:00:00Z")
+	cmdtest.Poll(t, "the problem has ended", func() bool { return !isListed() })
+}

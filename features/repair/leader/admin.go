@@ -17,6 +17,7 @@ import (
 	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/windows/remark"
 )
 
 const (
@@ -235,3 +236,6 @@ func (s *Service) Describe(ctx context.Context, list []pipelineapi.Pipeline) {
 		}
 	}
 }
+
+// IsCorrected is that of [pipelineapi.Repairs].
+func (s *Service) IsCorrected(c remark.Count) bool { return c.IsCorrected(s.o.Corrections) }

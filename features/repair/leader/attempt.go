@@ -286,7 +286,8 @@ func (a *attempt) finish(outcome recompute.Outcome) error {
 		a.result.Kept = append(a.result.Kept, schedule.Report{Reason: k.Reason, Ends: k.Ends, Rows: k.Rows, At: w.now()})
 	}
 
-	a.piece.Ends.Until = max(a.piece.Ends.Until, outcome.LastEnd) // the piece may have grown
+	a.piece.Ends.Until = max(a.piece.Ends.Until, outcome.LastEnd)           // the piece may have grown
+	w.ledger.Findings = slices.DeleteFunc(w.ledger.Findings, w.IsCorrected) // unless the piece has found them again
 	w.ledger.NoteRemarks(a.piece, outcome.Remarks, w.now())
 	if r := a.piece.Request; r != nil {
 		r.AddTotals(outcome.Totals)

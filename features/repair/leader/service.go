@@ -21,6 +21,7 @@ import (
 	"github.com/gemello/gemello/sql/past/recompute"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/remark"
 )
 
 // Options connect a [Service] to its node. Only AskLeader and Registerer may be nil.
@@ -33,6 +34,8 @@ type Options struct {
 	Doubts    *follower.Follower
 	// TypeUses is [pastsql.Types.Uses].
 	TypeUses func(reads func(field string) bool) []pastsql.TypeUse
+	// Corrections returns the voids and corrections of a device.
+	Corrections func(deviceID string) []remark.Correction
 	// Compile compiles a stored definition, for use until ctx ends.
 	Compile func(context.Context, pipeline.Definition) (*recompute.Pipeline, error)
 	// Compute is [recompute.Pipeline.Run], unless a test wraps that method.
