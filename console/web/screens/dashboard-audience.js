@@ -16,12 +16,14 @@ export const newSettings = () => ({ timeZone: Intl.DateTimeFormat().resolvedOpti
  */
 export function audienceForm({ audience = [], timeZone = '' }, groups, isNew) {
   const hasGroups = audience.some((entry) => entry !== 'everyone' && entry !== 'unlimited');
-  const values = { audience: hasGroups ? 'groups' : (audience[0] ?? ''), timeZone };
+  const required = isNew && groups.length > 0;
+  // Without an audience, the dashboard would get a warning as soon as there is a limited user.
+  const preset = audience[0] ?? (isNew && !required ? 'everyone' : '');
+  const values = { audience: hasGroups ? 'groups' : preset, timeZone };
   const chosen = new Set(hasGroups ? audience : []);
   const offered = [...new Set([...chosen, ...groups])];
-  const required = isNew && groups.length > 0;
   const options = {
-    ...(!audience.length && { '': required ? 'Choose …' : 'Not set, so all users' }),
+    ...(!preset && { '': required ? 'Choose …' : 'Not set, so all users' }),
     unlimited: 'Only users without limits',
     ...(offered.length > 0 && { groups: 'Users without limits, and some groups' }),
     everyone: 'Everyone, including all limited users',

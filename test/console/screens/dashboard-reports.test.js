@@ -23,6 +23,20 @@ async function csvOf(page, title) {
   return text.slice(1).split('\r\n').slice(0, -1);
 }
 
+test('a dashboard with the form’s defaults gets no warning when a limited user is added', async (t) => {
+  const hub = await own(t);
+  const page = await visit('#/dashboards', {}, hub);
+  await button(page, 'New dashboard').click();
+  await page.getByLabel('Title').fill('Heat');
+  await button(page, 'Create').click();
+  await button(page, 'Add panel').first().waitFor();
+
+  await hub.call('POST', 'users', { name: 'care', role: 'viewer', devices: "tags.site = 'a'" });
+  const { audience } = await hub.call('GET', 'dashboards/heat');
+  const panels = [{ kind: 'number', sql: 'SELECT COUNT(*) AS n FROM devices' }];
+  equal((await hub.call('PUT', 'dashboards/heat', { audience, panels })).warnings, undefined);
+});
+
 test('the console asks for the audience, and other groups do not get the dashboard', async (t) => {
   const hub = await own(t);
   const [rome, milan] = ["tags.site = 'rome'", "tags.site = 'milan'"];
