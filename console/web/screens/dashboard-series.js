@@ -37,6 +37,12 @@ export function seriesName({ sql = '' }, name, all = []) {
   );
 }
 
+/** Reports whether a query gives a name to a column, or selects a field with that name. @param {Panel} panel @param {string} name */
+function selects({ sql = '' }, name) {
+  if (['AS ', 'AS ['].some((as) => sql.includes(as + name))) return true;
+  return /^\w+$/.test(name) && new RegExp(`(SELECT|,)\\s*${name}\\s*(,|FROM\\b)`, 'i').test(sql);
+}
+
 /** @param {string} colour */
 export const pale = (colour) => `color-mix(in srgb, ${colour} 45%, var(--sheet))`;
 
@@ -79,11 +85,9 @@ export function seriesChart(signal, { zoom, heading }) {
     };
     const pointsOf = (/** @type {(number | null)[]} */ values) =>
       values.slice(0, length).flatMap((v, n) => (v === null ? [] : point(n, v)));
-    /** The last part of a name is a column if the query gives that name to one. @param {string} name */
+    /** The last part of a name can be a column. @param {string} name */
     const titled = (name) =>
-      name.replace(/[^· ][^·]*$/, (last) =>
-        ['AS ', 'AS ['].some((as) => panel.sql?.includes(as + last)) ? heading(panel, last) : last,
-      );
+      name.replace(/[^· ][^·]*$/, (last) => (selects(panel, last) ? heading(panel, last) : last));
     const names = series.map((s) => s.name);
     const lines = series.map(({ name, values, compared = [] }, i) => ({
       name: seriesName(panel, titled(name), names),

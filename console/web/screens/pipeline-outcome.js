@@ -8,6 +8,7 @@ import { h } from '../base/nodes.js';
 import { command, operand, time } from '../base/parts.js';
 import { pause } from '../base/state.js';
 import { actorsOf, endColumn, holdsRows } from './pipeline-query.js';
+import { inWords } from './result-names.js';
 import { isTime } from './telemetry-time.js';
 
 /** @typedef {import('../api').Record} LogRecord */
@@ -91,6 +92,6 @@ export function table(list, most = 32) {
   const cell = (/** @type {any} */ v) => (typeof v === 'number' ? count(v, 3) : typeof v === 'string' ? (isTime(v) ? time(v) : v.slice(0, 200)) : json(v, { longest: 200 }));
   const numbers = new Set(columns.filter((c) => list.every((r) => ['number', 'undefined'].includes(typeof (/** @type {any} */ (r.value))?.[c]))));
   if (!columns.length) return h('table', {}, h('tbody', {}, list.map((r) => h('tr', {}, h('td', { class: 'm' }, r.key), h('td', { class: 'm' }, json(r.value, { longest: 200 }))))));
-  return h('table', { class: 'rows-out' }, h('thead', {}, h('tr', {}, columns.map((c) => h('th', { class: numbers.has(c) ? 'n' : '' }, c)), h('td', { class: 'rest' }))),
+  return h('table', { class: 'rows-out' }, h('thead', {}, h('tr', {}, columns.map((c) => h('th', { class: numbers.has(c) ? 'n' : '', title: c }, inWords(c))), h('td', { class: 'rest' }))),
     h('tbody', {}, list.map((r) => h('tr', {}, columns.map((c) => h('td', { class: numbers.has(c) ? 'm n' : 'm' }, Object.hasOwn(Object(r.value), c) ? cell(/** @type {any} */ (r.value)[c]) : '')), h('td', { class: 'rest' }, KINDS.get(String(r.headers?.kind)))))));
 }

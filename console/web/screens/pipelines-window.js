@@ -11,6 +11,7 @@ import { hub } from '../frame/hub.js';
 import { picture } from './pipeline-picture.js';
 import { holdsRows } from './pipeline-query.js';
 import { timeline } from './pipeline-time.js';
+import { inWords } from './result-names.js';
 import { followTopic } from './telemetry-source.js';
 import { byName, seconds } from './telemetry-time.js';
 
@@ -131,7 +132,7 @@ export function lastWindow(place, signal) {
         time?.windows.some((w) => !w.closed && ms(w.end) === end) && h('small', {}, 'Slower partitions can still add rows.'),
         closed && h('small', {}, `${counted(closed.rows, 'row')} from ${counted(closed.records, 'record')}, ${seconds(now() - end)} ago`), into[0] && h('a', { href: to }, `View topic ${into[0]}`)),
       list.length ? h('div', { class: 'scroll' }, h('table', { key: end },
-        h('thead', {}, h('tr', {}, names.map((n) => h('th', { key: n, class: typeof list[0].value === 'object' && typeof (/** @type {any} */ (list[0].value))?.[n] === 'number' ? 'n' : '' }, n)))),
+        h('thead', {}, h('tr', {}, names.map((n) => h('th', { key: n, class: typeof list[0].value === 'object' && typeof (/** @type {any} */ (list[0].value))?.[n] === 'number' ? 'n' : '', title: n }, inWords(n))))),
         h('tbody', {}, list.map((r) => h('tr', { key: `${r.partition}:${r.offset}` }, names.length ? names.map((n) => cell(/** @type {any} */ (r.value)?.[n])) : h('td', {}, json(r.value, { longest: 200 })))))))
         : h('p', { class: 'more' }, time?.windows.length ? 'Results appear here when the next window closes.' : 'No results yet.'),
       all > list.length && h('p', { class: 'more' }, h('a', { href: to }, `View ${counted(all - list.length, 'more row')}`)),

@@ -61,8 +61,12 @@ function bars(rows, { x, value }) {
   );
 }
 
-/** @param {URLSearchParams} query the parameters of the address @param {AbortSignal} signal @param {(query: import('../base/address.js').Query) => void} remember @param {() => void} redraw */
-export function queryChart(query, signal, remember, redraw) {
+/**
+ * @param {URLSearchParams} query the parameters of the address @param {AbortSignal} signal
+ * @param {(query: import('../base/address.js').Query) => void} remember @param {() => void} redraw
+ * @param {(column: string) => string} named gives the title that a column has in the table
+ */
+export function queryChart(query, signal, remember, redraw, named) {
   const state = {
     rows: /** @type {Row[]} */ ([]),
     columns: /** @type {import('./result-choice.js').Column[]} */ ([]),
@@ -76,7 +80,7 @@ export function queryChart(query, signal, remember, redraw) {
   };
   const plot = resultChart({ signal, zoom: (from, to) => update({ from, to }) });
   const titleOf = (/** @type {Choice} */ { x, value, by, lines }) =>
-    `${value === NONE ? 'All numbers' : value} ${lines ? 'over' : 'by'} ${x}${by === NONE ? '' : `, by ${by}`}`;
+    `${value === NONE ? 'All numbers' : named(value)} ${lines ? 'over' : 'by'} ${named(x)}${by === NONE ? '' : `, by ${named(by)}`}`;
 
   /** @param {typeof state.zoom} zoom */
   function update(zoom) {
@@ -97,7 +101,7 @@ export function queryChart(query, signal, remember, redraw) {
       new Set(labels).size < labels.length && !state.columns.some((c) => c.type === 'timestamptz');
     state.notes = [
       needsTime &&
-        `Several rows have the same ${x}. To chart them over time, add System.Timestamp() AS time to SELECT.`,
+        `Several rows have the same ${named(x)}. To chart them over time, add System.Timestamp() AS time to SELECT.`,
       ...(choice.lines
         ? showLines(choice)
         : [
@@ -118,7 +122,7 @@ export function queryChart(query, signal, remember, redraw) {
       readings: readings.filter(([t]) => !zoom || (t >= zoom.from && t <= zoom.to)),
     }));
     const lines = shown.map(({ name, readings }, i) => ({
-      name,
+      name: choice.by === NONE ? named(name) : name,
       colour: `var(--series-${i + 1})`,
       points: pointsOf(readings),
     }));
@@ -173,7 +177,7 @@ export function queryChart(query, signal, remember, redraw) {
           },
         },
         options.map((value) =>
-          h('option', { key: value, value }, (value === NONE && none) || value),
+          h('option', { key: value, value }, value === NONE ? none : named(value)),
         ),
       ),
     );

@@ -16,6 +16,10 @@ const BOUNDS = [
   ['windowStart', 'windowEnd'],
 ];
 
+/** @param {import('../api').TypeSummary[]} types @param {string} name */
+export const columnTitle = (types, name) =>
+  name === 'deviceId' ? 'Device' : caption(describe(types, [name]), name);
+
 /** Returns the other edge of a period. @param {number} edge @param {import('../api').SqlPeriod} period */
 function otherEdge(edge, { isEnd, months, millis = 0 }) {
   const sign = isEnd ? -1 : 1;
@@ -56,10 +60,9 @@ function periodsOf(columns, period) {
 export function namedResult(columns, rows, period, types) {
   const periods = periodsOf(columns, period);
 
-  const wanted = columns.map(({ name }) => {
-    if (name === periods?.column) return 'Period';
-    return name === 'deviceId' ? 'Device' : caption(describe(types, [name]), name);
-  });
+  const wanted = columns.map(({ name }) =>
+    name === periods?.column ? 'Period' : columnTitle(types, name),
+  );
   // Two columns with one title could not be told apart.
   const isUnique = new Set(wanted).size === wanted.length;
   const titles = isUnique ? wanted : columns.map((c) => c.name);

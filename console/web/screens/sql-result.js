@@ -9,7 +9,7 @@ import { loadTypes } from './shared-types.js';
 import { queryChart } from './sql-chart.js';
 import { typedColumns } from './sql-columns.js';
 import { downloads } from './sql-download.js';
-import { namedResult } from './sql-names.js';
+import { columnTitle, namedResult } from './sql-names.js';
 
 /** @typedef {import('./sql-run.js').Answer} Answer */
 
@@ -28,7 +28,7 @@ export const outcome = ({ rows, cut, summary }) =>
  */
 export function queryResult(query, signal, remember, redraw) {
   const table = resultTable(signal);
-  const chart = queryChart(query, signal, remember, redraw),
+  const chart = queryChart(query, signal, remember, redraw, (name) => columnTitle(types, name)),
     download = downloads(signal, redraw);
   let fillTable = () => {};
   let single = false;

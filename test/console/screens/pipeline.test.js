@@ -36,6 +36,7 @@ test('a window fills, closes and gives its rows; the clocks add up to the waterm
   await page.locator('main aside h2', { hasText: `Window ending at ${end.slice(11, 19)}` }).waitFor();
   await page.locator('.bar small', { hasText: `Window ending at ${end.slice(11, 19)}` }).waitFor();
   await eventually(async () => deepEqual(await page.$$eval('.rows-out td time', (all) => all.map((t) => t.getAttribute('datetime'))), Array(SHOWN).fill(end)));
+  await page.locator('.rows-out th').getByText('Device', { exact: true }).waitFor();
   await accessible(page);
 });
 

@@ -103,6 +103,12 @@ test('windows without a time column get advice that turns the bars into lines', 
   equal(await advice.count(), 0);
 });
 
+test('a chart names its columns as the table does', async () => {
+  const page = await visit('#/sql');
+  await run(page, 'SELECT deviceId, COUNT(*) AS n FROM devices GROUP BY deviceId');
+  await texts(page, '.picture h2', ['n by Device']);
+});
+
 test('every example runs, and uses the fields of the messages', async () => {
   const page = await visit('#/sql');
   await button(page, 'Highest temperature').waitFor();
