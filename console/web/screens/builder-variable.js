@@ -38,6 +38,32 @@ const WAYS = {
   devices: 'The result of a device query',
 };
 
+/**
+ * Returns the query for the values of a tag. A panel that goes by dated tags has rows for former values too,
+ * such as a tenant who has moved out. Only the readings have those, and they take longer to list.
+ * @param {Dashboard} dashboard @param {string[]} path @returns {Pick<Listing, 'language' | 'query'>}
+ */
+function tagListing({ panels }, path) {
+  /** @param {Form | null} form */
+  const hasFormerValues = (form) =>
+    form?.aggregate === 'increase' ||
+    (form?.source === 'messages' &&
+      form.datedTags &&
+      [form.by, form.alsoBy].some((by) => same(by, path)));
+
+  if (!panels.map(formOf).some(hasFormerValues)) {
+    const name = write(path.slice(1));
+    return { language: 'devices', query: `SELECT ${name} FROM devices GROUP BY ${name}` };
+  }
+
+  const tag = path.slice(2).map(bracketed).join('.');
+  const former = `SELECT DISTINCT $tags.${tag} AS choice FROM devices`;
+  return {
+    language: 'sql',
+    query: `${former}\nUNION SELECT DISTINCT tags.${tag} AS choice FROM $twins`,
+  };
+}
+
 /** Returns listings for the devices, and for the topics that the panels read. @param {Dashboard} dashboard @param {ReturnType<typeof sources>} known @returns {Listing[]} */
 function listings(dashboard, known) {
   const ofTwins = (known.fields({ source: 'latest', topic: '' }) ?? []).filter(
@@ -55,14 +81,8 @@ function listings(dashboard, known) {
     },
   ];
   for (const field of ofTwins) {
-    const name = write(field.path.slice(1));
-    all.push({
-      text: `Values of ${pathText(field.path)}`,
-      language: 'devices',
-      query: `SELECT ${name} FROM devices GROUP BY ${name}`,
-      topic: '',
-      field,
-    });
+    const text = `Values of ${pathText(field.path)}`;
+    all.push({ text, ...tagListing(dashboard, field.path), topic: '', field });
   }
   for (const topic of topics) {
     for (const field of known
