@@ -61,7 +61,7 @@ function number(stored, result) {
     columns[0];
   const remark = result.compared && comparedRemark(stored, result, column);
   const panel = { ...stored, soFar: Boolean(result.soFar), remark };
-  // A meter without readings has used an unknown amount, which is no lack of a result.
+  // The consumption of a meter without readings is unknown, so it gets a dash instead of “No data”.
   if (cell(rows[0], column) === null && (remark || '$missing' in rows[0]))
     return singleValue(panel, '–');
 
@@ -312,6 +312,24 @@ const remarks = (warnings = []) =>
     ),
   );
 
+/** Says what a chart leaves out. The reader must not have to open a note for that. @param {Panel} panel @param {Result | undefined} result */
+function omission(panel, result) {
+  const cuts = notesOf(result).filter((w) => isCutOfChart(panel, w));
+  const texts = cuts.map((w) => sentence(w.message));
+
+  // The builder limits the bars of a chart in its query, so the node knows of no cut.
+  const top = Number(/^SELECT TOP (\d+) /.exec(panel.sql ?? panel.devices ?? '')?.[1]);
+  if (panel.kind === 'bar' && panel.builder && result?.rows?.length === top) {
+    const end = panel.builder.lowest ? 'lowest' : 'highest';
+    texts.push(`The chart shows only the ${top} ${end} values. A table has room for more.`);
+  }
+
+  return texts.length > 0 && h('small', { class: 'late partial' }, texts.join(' '));
+}
+
+/** @param {Panel} panel @param {{ code: string }} warning */
+const isCutOfChart = ({ kind }, { code }) => isOverTime(kind) && code === 'truncated';
+
 /** A panel with its own range shows only the end of the page's axis. @param {Panel} panel @param {Span} axis */
 const axisOf = ({ range }, axis) =>
   range ? { from: Math.max(axis.from, axis.to - span(range)), to: axis.to } : axis;
@@ -396,11 +414,12 @@ export function panelView(signal, page) {
           {},
           h('h2', { title }, title),
           facts.length > 0 && h('small', { class: 'facts-of' }, facts.join(' · ')),
-          remarks(notesOf(result)),
+          remarks(notesOf(result).filter((w) => !isCutOfChart(panel, w))),
           downloadButton(panel, result, axis),
         ),
         description && h('small', { class: 'about', title: description }, description),
         h('div', { class: 'content' }, content(panel, result, axis)),
+        omission(panel, result),
       ];
     },
   };

@@ -18,7 +18,7 @@ import (
 
 // The limits of a time series.
 const (
-	maxLines     = 20
+	maxLines     = 50
 	maxPoints    = 1000
 	maxNameRunes = 100
 	maxStates    = 50

@@ -156,7 +156,7 @@ func TestResultsSayWhenTheyWereCut(t *testing.T) {
 		{definition.Bar, "SELECT REPLICATE('x', 1016) AS x FROM devices", "256 KiB", 256},
 		{Choices, "SELECT n FROM devices", "first 1000 choices", definition.MaxChoices},
 		{definition.TimeSeries, "SELECT EventEnqueuedUtcTime, n FROM devices", "2099]}],", maxPoints + 1},
-		{definition.TimeSeries, "SELECT System.Timestamp() AS t, n, COUNT(*) AS c FROM devices GROUP BY n, TumblingWindow(minute, 1)", "first 20 series", 1 + maxLines},
+		{definition.TimeSeries, "SELECT System.Timestamp() AS t, n, COUNT(*) AS c FROM devices GROUP BY n, TumblingWindow(minute, 1)", "first 50 series", 1 + maxLines},
 	} {
 		o, r := run(t, newJob(past, c.kind, c.sql), nil)
 		if size := len(r.Rows) + len(r.Choices) + len(r.Times) + len(r.Series); !r.Truncated || size != c.size || !strings.Contains(string(o.JSON), c.text) {
