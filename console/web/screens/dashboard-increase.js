@@ -1,6 +1,6 @@
 // The first steps of a query for the increase of a counter.
 //
-// INCREASE follows the readings of one meter, so these steps compute each meter, and the panel's own
+// INCREASE follows the readings of one meter, so these steps compute each meter, and the panel's final
 // SELECT adds up the meters of a group. A tag divides the steps of a meter among its values. A
 // condition on a tag must wait for that SELECT, or it would lose the step to a tenant's first
 // reading.
@@ -13,13 +13,16 @@ export const MISSING =
   'COUNT(DISTINCT deviceId) - COUNT(DISTINCT CASE WHEN used IS NOT NULL THEN deviceId END)' +
   ' + COUNT(DISTINCT CASE WHEN stopped + shifted > 0 AND used IS NOT NULL THEN deviceId END) AS [$missing]';
 
+/** The node leaves out the glitches in this step. It needs the columns meter and reading. */
+const COUNTERS = '[$counters]';
+
 /** The days of a period after a meter's last reading. HOLD gives each of them a row without a value. */
 const SILENT =
   'DATEDIFF(day, MAX(CASE WHEN step IS NOT NULL THEN System.Timestamp() END), MAX(System.Timestamp()))';
 
 /**
- * Meters are read at any interval, so a meter has stopped if it is silent for twice its own interval.
- * The last day may not be over yet, and a weekend without readings is no stop.
+ * Meters are read at any interval, so a meter has stopped if it is silent for twice its usual interval.
+ * The last day may not be over yet, and a weekend without readings does not count as a stop.
  */
 const STOPPED = `${SILENT} > 2 AND (${SILENT} - 1) * 86400 >= 2 * LASTVALUE(usual)`;
 
@@ -27,28 +30,14 @@ const STOPPED = `${SILENT} > 2 AND (${SILENT} - 1) * 86400 >= 2 * LASTVALUE(usua
 const BEGINS_LATE =
   'DATEDIFF(second, System.WindowStart(), MIN(firstAt)) > COALESCE(LASTVALUE(usual), 0)';
 
-/** A period takes back a spike that an earlier period has counted. */
+/** A period takes back what an earlier period has counted, as after several wrong readings in a row. */
 const TAKES_BACK = 'MIN(step) + MAX(step) < 0';
 
 /** A reading ends a gap if it has taken much longer than the reading before it. */
 const ENDS_GAP =
   'DATEDIFF(second, lastAt, System.Timestamp()) > 1.5 * DATEDIFF(second, earlierAt, lastAt)';
 
-/**
- * INCREASE knows a spike by the next reading, but a panel reads nothing after its range. So a rise is
- * left out if the earlier readings make it implausible. If it is real, the next reading counts it.
- */
-const IS_SPIKE = [
-  'present - previous > 10 * (previous - older)',
-  // A meter that has been idle, such as a heat meter in summer, can begin with any step.
-  'present - previous > previous / 10',
-  // A counter that is reset, such as a rain gauge, may have no next reading that counts the rise.
-  'present - previous > 100',
-  'older > 0',
-  'previous >= older',
-].join(' AND ');
-
-/** How many readings show what a meter usually counts. For monthly readings, that is a year. */
+/** How many readings show a meter's usual interval. For monthly readings, that is a year. */
 const USUAL_READINGS = 12;
 
 /** The mean seconds between a meter's latest readings, whichever periods they are in. A new meter has few. */
@@ -62,7 +51,7 @@ const USUAL_INTERVAL = `COALESCE(${[
 const JUST_BEFORE = 'DATEADD(microsecond, -1, $time)';
 
 /**
- * Returns the longest gap between two readings in days. A query reads five times as long before its
+ * Returns the longest gap between two readings in days. A query reads four times as long before its
  * range, so the panels that refresh often get less.
  * @param {Form} form
  */
@@ -74,43 +63,35 @@ const oneIf = (condition) => `CASE WHEN ${condition} THEN 1 ELSE 0 END`;
 /** @param {string} name @param {string[]} lines */
 const step = (name, lines) => `${name} AS (\n  ${lines.join('\n  ')}\n)`;
 
-/** The columns that tell the rows of a step apart: `all` of them, and those without tags, which identify a `meter`. @typedef {{ all: string[], meter: string[] }} Keys */
+/**
+ * @typedef {object} Keys the columns by which a step is grouped
+ * @property {string[]} all
+ * @property {string[]} meter those that identify a meter, which tags don't
+ */
 
-/** Returns the steps that leave out spikes, and give each reading the times of earlier ones. @param {Form} form @param {Keys} keys */
-function readingSteps(form, { all, meter }) {
+/** Returns the step that gives each reading the times of earlier ones. @param {Form} form @param {Keys} keys */
+function timedStep(form, { all, meter }) {
   const over = `PARTITION BY ${meter.join(', ')} LIMIT DURATION(day, ${gapOf(form)})`;
-  const isTrusted = `${oneIf(IS_SPIKE)} = 0`;
-  // A text such as "n/a" must not make the comparison of the next readings fail.
-  const number = 'TRY_CAST(reading AS float)';
 
-  return [
-    step('compared', [
-      `SELECT ${all.join(', ')}, reading, ${number} AS present,`,
-      `  LAG(${number}) OVER (${over}) AS previous,`,
-      `  LAG(${number}, ${USUAL_READINGS}) OVER (${over}) AS older`,
-      'FROM readings',
-    ]),
-    step('trusted', [`SELECT ${all.join(', ')}, reading FROM compared`, `WHERE ${isTrusted}`]),
-    step('timed', [
-      `SELECT ${all.join(', ')}, reading,`,
-      `  LAG(System.Timestamp()) OVER (${over}) AS lastAt,`,
-      `  LAG(System.Timestamp(), 2) OVER (${over}) AS earlierAt,`,
-      `  LAG(System.Timestamp(), ${USUAL_READINGS}) OVER (${over}) AS olderAt`,
-      'FROM trusted',
-    ]),
-  ];
+  return step('timed', [
+    `SELECT ${all.join(', ')}, reading,`,
+    `  LAG(System.Timestamp()) OVER (${over}) AS lastAt,`,
+    `  LAG(System.Timestamp(), 2) OVER (${over}) AS earlierAt,`,
+    `  LAG(System.Timestamp(), ${USUAL_READINGS}) OVER (${over}) AS olderAt`,
+    `FROM ${COUNTERS}`,
+  ]);
 }
 
-/** Returns the steps that compute and judge what is used in each period. @param {Form} form @param {Keys} keys @param {string} name of the last step */
+/** Returns the steps that compute each period's consumption, and whether it is complete. @param {Form} form @param {Keys} keys @param {string} name of the last step */
 function periodSteps(form, { all }, name) {
   const { period } = form;
-  // Days also put a reading at midnight into the range that it ends.
+  // With windows of a day, a reading at midnight counts for the range that ends then.
   const [unit, seconds] = period === 'hour' ? ['hour', 3600] : ['day', 86_400];
   const periods = period ? [`TumblingWindow(${period}, 1)`] : [];
 
-  // The step over a gap has what was used before the period. That matters as much as silence at its end.
-  const early = `(DATEDIFF(second, MIN(gapFrom), MIN(System.Timestamp())) / ${seconds}.0 - 1)`;
-  const resumed = `${early} * (COUNT(step) + 1) >= 2 * COUNT(*)`;
+  // The step over a gap includes consumption from before the period, so a long gap marks the period.
+  const unitsBefore = `(DATEDIFF(second, MIN(gapFrom), MIN(System.Timestamp())) / ${seconds}.0 - 1)`;
+  const resumed = `${unitsBefore} * (COUNT(step) + 1) >= 2 * COUNT(*)`;
 
   return [
     step('steps', [
@@ -131,7 +112,7 @@ function periodSteps(form, { all }, name) {
   ];
 }
 
-/** Returns the steps that judge silence by meter. A former tenant has no more readings, but lacks none. @param {Form} form @param {Keys} keys */
+/** Returns the steps that mark a stop only for a meter's last tenant, because a former tenant lacks no readings. @param {Form} form @param {Keys} keys */
 function handoverSteps({ period }, { all, meter }) {
   const tags = all.filter((name) => !meter.includes(name));
   const copied = [...tags, 'used', 'shifted'].map((name) => `share.ArrayValue.${name} AS ${name}`);
@@ -168,19 +149,21 @@ export function meterStep(form, field) {
 
     /** @param {string} counter its expression @param {string[]} conditions on the readings */
     text(counter, conditions) {
-      const all = [...columns.values()];
-      const meter = [...columns].filter(([key]) => !key.startsWith('$')).map(([, name]) => name);
-      const keys = { all, meter };
-      const isDivided = meter.length < all.length;
+      const ofMeter = [...columns].filter(([key]) => !key.startsWith('$'));
+      const keys = { all: [...columns.values()], meter: ofMeter.map(([, name]) => name) };
+      const isDivided = keys.meter.length < keys.all.length;
 
       const selected = [...columns].map(([key, name]) => `${key} AS ${name}`);
+      const parts = ofMeter.map(([key]) => key);
+      const meter = parts.length > 1 ? `CONCAT(${parts.join(", '/', ")})` : parts[0];
+
       const steps = [
-        step('readings', [
-          `SELECT ${selected.join(', ')}, ${counter} AS reading`,
+        step(COUNTERS, [
+          `SELECT ${selected.join(', ')}, ${meter} AS meter, ${counter} AS reading`,
           `FROM devices TIMESTAMP BY ${JUST_BEFORE}`,
           `WHERE ${conditions.join(' AND ')}`,
         ]),
-        ...readingSteps(form, keys),
+        timedStep(form, keys),
         ...periodSteps(form, keys, isDivided ? 'shares' : 'meters'),
         ...(isDivided ? handoverSteps(form, keys) : []),
       ];

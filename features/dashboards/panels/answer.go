@@ -56,6 +56,10 @@ func (p panelRun) run(ctx context.Context, s *state, r pastsql.Range, now time.T
 }
 
 func (p panelRun) read(ctx context.Context, s *state, r pastsql.Range) (a answer, err error) {
+	if p.query, err = p.withoutGlitches(ctx, r); err != nil {
+		return nil, err
+	}
+
 	if p.job.Kind.OverTime() {
 		a, err = seriesRun{p.job, p.place, p.query, s, p.job.Kind == definition.States}.run(ctx, r)
 	} else {

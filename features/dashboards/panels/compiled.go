@@ -26,6 +26,11 @@ type compiled struct {
 	periods periods
 	// hash covers all that partial results depend on besides the job: the text, @bucket and the tables' columns.
 	hash uint64
+
+	// Query was compiled with these.
+	edits  []edit
+	bucket length
+	now    time.Time
 }
 
 // compile compiles the job's SQL. known has the periods that an earlier run has found, if any.
@@ -88,6 +93,7 @@ func (c *compiled) use(edits []edit, bucket length, r pastsql.Range, now time.Ti
 	}
 
 	c.Query, c.hash = q, hash.Sum64()
+	c.edits, c.bucket, c.now = edits, bucket, now
 	return nil
 }
 

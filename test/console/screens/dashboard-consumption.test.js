@@ -254,19 +254,104 @@ test('a spike counts in no range, wherever the range ends', async (t) => {
   deepEqual(await consumption(hub, monthly, midnight(0), midnight(1, 11)), ['313.1', '101.0']);
 });
 
-test('a small spike marks the period that takes it back, and a real jump counts', async (t) => {
+const only = (value) => [{ field: ['deviceId'], type: 'text', test: '=', value }];
+
+test('a small spike, a dip and a new meter’s spike count in no period, and get no note', async (t) => {
   const hub = await own(t);
   await dailyMeter(hub, 'small', { extra: [[evening(0, 31), 5800]] });
-  const small = await consumption(hub, monthly, midnight(0), midnight(1, 11));
-  match(small[1], /^-.* !$/);
+  await dailyMeter(hub, 'dip', { extra: [[evening(0, 31), 2000]] });
+  const skips = (time) =>
+    time < midnight(0) || Math.floor((time - midnight(0)) / 86_400_000) % 10 > 0;
+  await dailyMeter(hub, 'new', { skips, extra: [[evening(0, 31), 99_999]] });
 
+  const [from, end] = [midnight(0), midnight(1, 11)];
+  for (const [id, total] of Object.entries({ small: '313.1', dip: '313.1', new: '303.0' })) {
+    const filters = only(id);
+    deepEqual(await consumption(hub, { filters }, from, midnight(1)), [total]);
+    deepEqual(await consumption(hub, { filters }, midnight(1), end), ['101.0']);
+    deepEqual(await consumption(hub, { filters, ...monthly, by: TENANT }, from, end), [
+      `Albers ${total}`,
+      'Albers 101.0',
+    ]);
+  }
+});
+
+test('the channels of a device are separate meters, also for glitches', async (t) => {
+  const hub = await own(t);
+  await hub.call('PUT', 'devices/m', {});
+  const readings = [10, 500, 11, 900, 12, 502].map((energy, i) => ({
+    deviceId: 'm',
+    time: midnight(0, 2 + i),
+    body: { channel: i % 2, energy },
+  }));
+  await hub.call('POST', 'history/import', { name: 'm.csv', readings });
+
+  const choices = { by: ['channel'], byType: 'number' };
+  const rows = await consumption(hub, choices, midnight(0, 4), midnight(0, 6));
+  // The second channel has only its spike in this range.
+  deepEqual(rows, ['1.0', '!']);
+});
+
+test('a real jump counts in the period of its reading', async (t) => {
+  const hub = await own(t);
   const extra = [
     [evening(1, 1), 9000],
     [evening(1, 2), 9010],
   ];
   await dailyMeter(hub, 'real', { skips: (time) => time > midnight(1), extra });
-  const filters = [{ field: ['deviceId'], type: 'text', test: '=', value: 'real' }];
-  deepEqual(await consumption(hub, { filters }, midnight(1), midnight(1, 3)), ['3555.5']);
+  deepEqual(await consumption(hub, {}, midnight(1), midnight(1, 2)), ['3545.5']);
+  deepEqual(await consumption(hub, {}, midnight(1), midnight(1, 3)), ['3555.5']);
+});
+
+test('the guide’s query and a panel give a handover reading to the old tenant', async (t) => {
+  const hub = await own(t);
+  const handover = midnight(0, 11);
+  await hub.call('PUT', 'devices/m', {});
+  await hub.call('PATCH', 'twins/m/periods', { since: 'start', tags: { tenant: 'Albers' } });
+  await hub.call('PATCH', 'twins/m/periods', { since: handover, tags: { tenant: 'Novak' } });
+  const readings = [100, 110, 130, 170].map((energy, hour) => {
+    const time = new Date(Number(handover) + (hour - 2) * 3_600_000);
+    return { deviceId: 'm', time, body: { time, energy } };
+  });
+  await hub.call('POST', 'history/import', { name: 'm.csv', readings });
+  const [from, to] = [readings[0].time, midnight(0, 12)];
+
+  const shares = ['Novak 40.0', 'Albers 30.0'];
+  deepEqual(await consumption(hub, { by: TENANT }, from, to), shares);
+
+  const guide = readFileSync(new URL('../../../docs/guides/meters.md', import.meta.url), 'utf8');
+  const query = /save tenants\.sql -->\n```sql\n([^`]+)/.exec(guide)[1].replace('INTO tenants', '');
+  const { rows } = await hub.call('POST', 'sql', { query, from, to, by: 'measured' });
+  deepEqual(rows.map((row) => `${row.tenant} ${row.kWh.toFixed(1)}`).sort(), shares.toSorted());
+});
+
+test('the menu of a tag that divides a panel has its former values', async (t) => {
+  const hub = await estate(t);
+  const page = await visit('#/dashboards/heat?do=edit', { zone: 'Asia/Tokyo' }, hub);
+  await addPanel(page, 'Table', {
+    Field: 'Heat · energy (kWh)',
+    'Group by': 'tags.tenant',
+    'Time range of the dashboard': 'Last year',
+  });
+  await button(page, 'Add variable').click();
+  await field(page, 'Choices').selectOption({ label: 'Values of tags.tenant' });
+  await button(page, 'Save variable').click();
+
+  const menu = field(page, 'Tenant');
+  const all = ['All', 'Albers', 'Brandt', 'Conti', 'Novak'];
+  await eventually(async () => deepEqual(await menu.locator('option').allTextContents(), all));
+  await menu.selectOption('Albers');
+  await eventually(async () =>
+    deepEqual(await cells(page.locator('.tile tbody')), ['Albers|1,150']),
+  );
+
+  const devices = "tags.building = 'Linden'";
+  const { secret } = await hub.call('POST', 'users', { name: 'care', role: 'viewer', devices });
+  const limited = field(await visitAs(secret, '#/dashboards/heat', { from: hub.home }), 'Tenant');
+  const ofLinden = ['All', 'Albers', 'Brandt', 'Novak'];
+  await eventually(async () =>
+    deepEqual(await limited.locator('option').allTextContents(), ofLinden),
+  );
 });
 
 test('a change of tenant in the middle of a month leaves nothing incomplete', async (t) => {
@@ -284,7 +369,7 @@ test('a change of tenant in the middle of a month leaves nothing incomplete', as
   deepEqual(await consumption(hub, { filters }, ...range), ['414.1']);
 });
 
-test('the months on both sides of a gap are marked, also in a range of their own', async (t) => {
+test('the months on both sides of a gap are marked, also in separate ranges', async (t) => {
   const hub = await own(t);
   await dailyMeter(hub, 'm', { skips: (time) => time > midnight(0, 21) && time < midnight(1, 6) });
   const end = midnight(1, 21);
@@ -297,8 +382,6 @@ test('the months on both sides of a gap are marked, also in a range of their own
   deepEqual(await consumption(hub, {}, midnight(1), end), ['313.1 !', 'incompleteRows']);
   deepEqual(await consumption(hub, {}, midnight(0), end), ['515.1']);
 });
-
-const only = (value) => [{ field: ['deviceId'], type: 'text', test: '=', value }];
 
 test('a meter that stops early in a month is judged by its earlier readings', async (t) => {
   const hub = await own(t);
@@ -381,6 +464,37 @@ test('an imported field needs no device type, and its CSV file begins with the m
   await go(page, '#/devices/m');
   await button(page, 'Backdate a tag').click();
   await page.getByLabel('Since (Asia/Tokyo)').waitFor();
+});
+
+test('a chart has room for 25 flats, and says openly what it leaves out', async (t) => {
+  const hub = await own(t);
+  const readings = [];
+  for (let flat = 0; flat < 51; flat++) {
+    await hub.call('PUT', `devices/f${flat}`, {});
+    readings.push({ deviceId: `f${flat}`, time: midnight(0, 9), body: { flat, power: flat } });
+  }
+  await hub.call('POST', 'history/import', { name: 'flats.csv', readings });
+  const panels = await inPage(async (load) => {
+    const { newForm, withForm } = await load('screens/dashboard-query.js');
+    const form = newForm({ field: ['power'], by: ['deviceId'], measured: true });
+    const filters = [{ field: ['flat'], type: 'number', test: '<', value: '25' }];
+    const sql = 'SELECT $time AS time, flat, power FROM devices WHERE flat = 1';
+    return [
+      withForm({ kind: 'columns', title: 'Building' }, { ...form, filters }),
+      withForm({ kind: 'columns', title: 'Estate' }, form),
+      withForm({ kind: 'bar', title: 'Bars' }, form),
+      { kind: 'timeseries', title: 'SQL', by: 'measured', sql },
+    ];
+  });
+  await hub.call('PUT', 'dashboards/flats', { range: 'last-year', timeZone: 'UTC', panels });
+  const page = await visit('#/dashboards/flats', {}, hub);
+
+  const legend = (title) => tile(page, title).locator('.legend button').allTextContents();
+  await eventually(async () => equal((await legend('Building')).length, 25));
+  equal(await tile(page, 'Building').locator('.partial').count(), 0);
+  await tile(page, 'Estate').getByText('only the first 50 series').waitFor();
+  await tile(page, 'Bars').getByText('only the 20 highest values').waitFor();
+  await eventually(async () => deepEqual(await legend('SQL'), ['Flat', 'Power']));
 });
 
 test('panels of any sizes fill a rectangle, and a full grid stays as it is', async () => {
