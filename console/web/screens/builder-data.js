@@ -18,7 +18,7 @@ const MOST_FILTERS = 8,
 /** @param {string[]} path */
 const keyOf = (path) => JSON.stringify(path);
 
-/** Reports whether SQL can convert a field that is no number into one. @param {Field} field */
+/** Reports whether SQL can convert a non-numeric field into a number. @param {Field} field */
 const isConvertible = ({ path, type, examples = [] }) =>
   path[0] !== TWIN &&
   (type === 'boolean' || (type === 'text' && examples.some((v) => !isNaN(chartNumber(v)))));

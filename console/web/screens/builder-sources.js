@@ -42,7 +42,7 @@ async function recordFields(topic, signal) {
   );
 }
 
-/** Returns the numbers of the oldest readings. Imported readings are in no topic, and are no latest values. @param {AbortSignal} signal @returns {Promise<Field[]>} */
+/** Returns the numbers of the oldest readings. Topics and latest values may lack the fields of imported readings. @param {AbortSignal} signal @returns {Promise<Field[]>} */
 async function importedFields(signal) {
   const body = { query: `SELECT TOP ${SAMPLE} * FROM devices`, from: 'start', by: 'measured' };
   const { rows } = await call('POST', 'sql', { body, signal, reads: true });

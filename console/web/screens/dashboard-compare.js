@@ -31,7 +31,7 @@ export function comparedCell({ rows = [], periods, begins, compared }, i, column
   const earlier = read(others, [column]) ?? null;
   const isPartial = lacksMeter(rows[i]) || lacksMeter(others);
 
-  // Of rows with periods, only those in which the readings begin lack some time.
+  // If the rows have periods, only the period in which the readings begin is partial.
   const [start, end] = periods?.bounds[i] ?? [-Infinity, Infinity];
   const cuts = (/** @type {number} */ t) => start < t && t < end;
   const beginsLate = cuts(begins ?? NaN) || cuts(compared?.beginsAt ?? NaN);

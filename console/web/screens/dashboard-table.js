@@ -30,7 +30,7 @@ function marked(number, lacks) {
   );
 }
 
-/** Writes a value that is no number. @param {unknown} value @param {((id: string) => string) | null} device names the value, if it is a device's ID */
+/** Writes a value that is not a number. @param {unknown} value @param {((id: string) => string) | null} device names the value, if it is a device's ID */
 function written(value, device) {
   if (typeof value === 'boolean') return value ? 'Yes' : 'No';
   if (typeof value !== 'string') return h('code', {}, json(value, { longest: 200 }));

@@ -180,7 +180,7 @@ export async function open(page, { id: name, query }, signal) {
     }
   }
 
-  /** Says what a printed page covers. Paper outlives a name such as “Last month”, so it has the dates. */
+  /** Says what a printed page covers. It gives dates, because “Last month” would soon be wrong. */
   function scope() {
     if (!feed.data) return '';
     const range = [ms(feed.data.from), ms(feed.data.to)];

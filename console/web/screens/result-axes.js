@@ -73,7 +73,7 @@ function monthTicks(from, to, least) {
   for (let month = 0; ; month += step) {
     const at = fromWall(iso(Date.UTC(year, month)).slice(0, 10));
     if (!(at <= to)) return ticks;
-    // Seen from the year 1, a date has its year.
+    // The format includes the year only if it differs from the present one, so pass the year 1.
     const words = dayOf(at, -6e13).split(' ');
     if (at >= from) ticks.push({ at, label: words.slice(step < 12 ? 1 : 2).join(' ') });
   }

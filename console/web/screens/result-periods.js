@@ -14,7 +14,7 @@ const HOUR = 3_600_000,
  */
 const nearestDay = (at) => new Date(Math.round((at + zoneOffset(at)) / DAY) * DAY);
 
-/** Returns the day of a time as 21 Nov 2026. Seen from 1970, a date has its year. @param {number} at */
+/** Returns the day of a time as 21 Nov 2026. Passing 1970 as the present makes the format include the year. @param {number} at */
 export const dayName = (at) => dayOf(at, 0);
 
 /** @param {Date} day a date in UTC */
