@@ -1376,7 +1376,7 @@ export interface components {
             received?: string;
             /** @description For a time series: ascending Unix milliseconds. The time of a window is its end, so the last time can be after `to`. */
             times?: number[];
-            /** @description For a time series: at most 20, ordered by name. Each numeric column gives one series for each combination of the text columns. */
+            /** @description For a time series: at most 50, ordered by name. Each numeric column gives one series for each combination of the text columns. */
             series?: {
                 name: string;
                 /** @description One value for each of `times`. */
