@@ -78,7 +78,7 @@ func (in *intake) receive(l *link, p *publication) {
 		in.dropStray(d)
 		return
 	}
-	if p.retained || b.onlyClears(p) {
+	if p.retained {
 		in.results <- result{delivery: d}
 		return
 	}

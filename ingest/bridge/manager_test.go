@@ -242,16 +242,6 @@ func TestRetainedMessagesAreNotImportedAgain(t *testing.T) {
 	})
 }
 
-func TestClearingARetainedMessageIsNoTelemetry(t *testing.T) {
-	forEachProtocol(t, func(t *testing.T, protocol func(*Options)) {
-		h, b := newHub(t), newBroker(t, "")
-		h.start("a", h.bridge(b, "x", tasmota, protocol)).await(Connected)
-		b.send(&paho.Publish{Topic: "tele/plug/SENSOR", QoS: 1, Retain: true})
-		b.publish("tele/plug/SENSOR", "next")
-		h.expect("plug next")
-	})
-}
-
 func TestAHugeMessageOverMQTT311IsOneDeadLetter(t *testing.T) {
 	h, b := newHub(t), newBroker(t, "")
 	n := h.start("a", h.bridge(b, "x", tasmota, with311)).await(Connected)

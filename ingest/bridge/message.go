@@ -3,7 +3,6 @@ package bridge
 import (
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/mapping"
@@ -34,15 +33,6 @@ type telemetry struct {
 func (c *config) fits(topic string) bool {
 	_, matches := c.template.Match(topic)
 	return matches && mqtttopic.Match(c.Filter, topic)
-}
-
-// onlyClears reports whether a publication only clears a retained message, and thus is no reading. A broker passes it
-// on without the retain flag, so it is known by having nothing but a topic. In a binary format, that can be a reading.
-func (c *config) onlyClears(p *publication) bool {
-	if len(p.payload) > 0 || len(p.properties) > 0 {
-		return false
-	}
-	return c.ContentType == "" || strings.HasPrefix(c.ContentType, "application/json")
 }
 
 // convert turns a publication into telemetry, or returns the reason why it cannot.
