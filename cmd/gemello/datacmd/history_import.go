@@ -56,7 +56,7 @@ func newHistoryImportCmd(a *cli.App) *cobra.Command {
 	fs := cmd.Flags()
 	fs.StringVar(&o.Device, "device", "", "`ID` of the device that all readings belong to")
 	fs.StringVar(&o.DeviceColumn, "device-column", "", "`name` of the column with the device ID (default: a usual name, such as deviceId)")
-	fs.StringVar(&o.TimeColumn, "time-column", "", "`name` of the column with the time (default: a usual name, such as time or timestamp)")
+	fs.StringVar(&o.TimeColumn, "time-column", "", "`name` of the column with the time, or two names such as Day,Hour (default: a usual name, such as time or timestamp)")
 	zone := fs.String("zone", "", "time `zone` of the times that have no offset, such as UTC or Europe/Rome")
 	fs.StringVar(&o.Dates, "dates", "", "`order` of dates such as 01/02/2024: day-first or month-first (default: as the file's other dates show)")
 	fs.StringVar(&o.Decimal, "decimal", "", "decimal `sign` in numbers such as 1,234: point or comma (default: as the file's other numbers show)")

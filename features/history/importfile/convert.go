@@ -18,6 +18,7 @@ type converter struct {
 	o       *Options
 	layout  *layout // nil if each record has its own
 	times   *times
+	halves  *halves
 	numbers *numbers
 	commas  bool // the file is CSV with commas, so a spreadsheet has not changed the numbers of an export
 
@@ -62,7 +63,7 @@ func (f Field) text() (text string) {
 	return text
 }
 
-func (l *layout) timeOf(r *record) (string, error) {
+func (c *converter) timeOf(l *layout, r *record) (string, error) {
 	text := strings.TrimSpace(cmp.Or(r.member(l.time).text(), r.member(l.fallback).text()))
 	if text == "" {
 		return "", fmt.Errorf("the column %.60q has no time", cmp.Or(l.fallback, l.time))
@@ -74,7 +75,7 @@ func (l *layout) timeOf(r *record) (string, error) {
 	if clock == "" {
 		return "", fmt.Errorf("the column %.60q has no time", l.clock)
 	}
-	return text + " " + clock, nil
+	return c.halves.dateOf(text) + " " + clock, nil
 }
 
 // survey is the first pass.
@@ -83,10 +84,11 @@ func (c *converter) survey(r *record) error {
 	if err != nil {
 		return err
 	}
-	text, err := l.timeOf(r)
+	text, err := c.timeOf(l, r)
 	if err != nil {
 		return err
 	}
+	c.halves.survey(l, r, text, c.times)
 	for _, f := range r.members {
 		if f.JSON == nil && l.isField(f.Name) && !(l.exported && c.commas) {
 			c.numbers.survey(f.Name, f.Cell, r.place)
@@ -105,7 +107,7 @@ func (c *converter) convert(r *record, visit func(*Reading) error) error {
 	if reading.Device, err = c.deviceOf(r, l); err != nil {
 		return err
 	}
-	text, _ := l.timeOf(r) // the survey has returned the error
+	text, _ := c.timeOf(l, r) // the survey has returned the error
 	if reading.Time, err = c.times.parse(text, reading.Device, l.utc); err != nil {
 		return err
 	}

@@ -47,7 +47,7 @@ func plainName(name string) string {
 
 func isTimeColumn(name string, o *Options) bool {
 	if o.TimeColumn != "" {
-		return strings.EqualFold(name, o.TimeColumn)
+		return strings.HasPrefix(strings.ToLower(o.TimeColumn)+",", strings.ToLower(name)+",")
 	}
 	return among(timeNames, plainName(name))
 }
@@ -57,6 +57,7 @@ type layout struct {
 	device, module string
 	time           string
 	clock          string // the time of day, if time has only the date
+	alone          bool   // the user has said that no column has the time of day
 	fallback       string // the time of the rows that have none
 	utc            bool   // the name of the time column says that its times are in UTC
 	exported       bool   // gemello history wrote the table
@@ -72,10 +73,10 @@ func findLayout(columns []string, o *Options) (l *layout, err error) {
 	times, dates, clocks := named(timeNames), named(dateNames), named(clockNames)
 	switch {
 	case o.TimeColumn != "":
-		if l.time, err = findColumn(columns, o.TimeColumn, "--time-column"); err != nil {
+		if err = l.chooseTime(columns, o.TimeColumn); err != nil {
 			return nil, err
 		}
-		if slices.Equal(dates, []string{l.time}) && len(clocks) == 1 {
+		if l.clock == "" && !l.alone && slices.Equal(dates, []string{l.time}) && len(clocks) == 1 {
 			l.clock = clocks[0]
 		}
 	case l.exported:
@@ -122,6 +123,29 @@ func findLayout(columns []string, o *Options) (l *layout, err error) {
 		return nil, fmt.Errorf("none of the columns %s is called device or deviceId; name the column with --device-column, or the device of all readings with --device", list(columns))
 	}
 	return l, nil
+}
+
+// chooseTime sets the columns that [Options.TimeColumn] names. A name may itself contain a comma.
+func (l *layout) chooseTime(columns []string, names string) (err error) {
+	const flag = "--time-column"
+	l.time, err = findColumn(columns, names, flag)
+	if err == nil {
+		return nil
+	}
+
+	for i, r := range names {
+		if r != ',' {
+			continue
+		}
+		date, dateErr := findColumn(columns, names[:i], flag)
+		clock, clockErr := findColumn(columns, strings.TrimSpace(names[i+1:]), flag)
+		alone := i == len(names)-1
+		if dateErr == nil && (clockErr == nil || alone) {
+			l.time, l.clock, l.alone = date, clock, alone
+			return nil
+		}
+	}
+	return err
 }
 
 func findColumn(columns []string, name, flag string) (string, error) {

@@ -23,7 +23,8 @@ const (
 type Options struct {
 	// Device is the device of all readings.
 	Device string
-	// DeviceColumn and TimeColumn are found by their usual names if they are empty.
+	// DeviceColumn and TimeColumn are found by their usual names if they are empty. TimeColumn can also be
+	// "DATE,CLOCK" for two columns, or "DATE," for dates without a time of day.
 	DeviceColumn, TimeColumn string
 	// Zone is the zone of the times that have no offset.
 	Zone *timezone.Zone
@@ -106,7 +107,12 @@ func Read(data []byte, o Options, visit func(*Reading) error) (notes []string, e
 	if err != nil {
 		return nil, err
 	}
-	c := converter{o: &o, commas: t.decimal == Point, times: newTimes(&o), numbers: newNumbers(cmp.Or(o.Decimal, t.decimal), o.Decimal != "")}
+	return t.read(o, visit)
+}
+
+// read implements [Read] for an open file.
+func (t *table) read(o Options, visit func(*Reading) error) (notes []string, err error) {
+	c := converter{o: &o, commas: t.decimal == Point, times: newTimes(&o), halves: newHalves(), numbers: newNumbers(cmp.Or(o.Decimal, t.decimal), o.Decimal != "")}
 	inPlace := func(do func(*record) error) func(*record) error {
 		return func(r *record) error {
 			if err := do(r); err != nil {
@@ -123,6 +129,16 @@ func Read(data []byte, o Options, visit func(*Reading) error) (notes []string, e
 	if err := t.each(inPlace(c.survey)); err != nil {
 		return nil, err
 	}
+
+	pair, err := c.halves.pair()
+	if err != nil {
+		return nil, err
+	}
+	if pair != "" && pair != o.TimeColumn { // the survey has taken one half of the time for a field
+		o.TimeColumn = pair
+		return t.read(o, visit)
+	}
+
 	count := 0
 	err = t.each(inPlace(func(r *record) error {
 		return c.convert(r, func(reading *Reading) error { count++; return visit(reading) })
