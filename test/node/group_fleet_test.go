@@ -182,6 +182,21 @@ func TestALimitedOperatorHandlesOnlyTheAlarmsOfTheGroup(t *testing.T) {
 	r.want(200, `POST /alarms/clear {"rule":"hot","key":"milan-1"}`, `"state":"cleared"`)
 }
 
+func TestALimitedUserDoesNotLearnHowManySensorsAGatewayHas(t *testing.T) {
+	r := newSiteRig(t)
+	r.Must("PUT", "/mqtt/sensors/z", `{"via":"milan-1","template":"z/{deviceId}","create":5}`)
+	publishAll(r.plug("milan-1"), false, "z/a=1", "z/b=1")
+	r.Must("PUT", "/alarm-rules/dead", `{"silent":"1s"}`)
+	for _, path := range []string{"/alarms", "/alarms/events"} {
+		hubtest.Eventually(t, "the number in "+path, func() bool { return strings.Contains(r.Must("GET", path, ""), `"sensors":2`) })
+		r.await("GET "+path, "milan-1", `"silent":"1s","lastMessage":`, "!sensors")
+	}
+
+	for _, action := range []string{"acknowledge", "clear"} {
+		r.want(200, "POST /alarms/"+action+` {"rule":"dead","key":"milan-1"}`, "lastMessage", "!sensors")
+	}
+}
+
 func TestALimitedOperatorUsesMQTTOnlyWithTheGroup(t *testing.T) {
 	r := newSiteRig(t)
 	r.Must("POST", "/mqtt/rules", `{"user":"a-operator","publish":["#"],"subscribe":["#"]}`)

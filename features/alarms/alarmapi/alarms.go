@@ -53,8 +53,8 @@ func (h *handlers) list(ctx context.Context, c *rest.Call) error {
 	}
 	out := Page{Alarms: append([]alarm.Alarm{}, page.Alarms...), Total: page.Total}
 	h.addLabels(ctx, c, out.Alarms)
-	if c.Group != nil {
-		hideSinks(out.Alarms)
+	for i := range out.Alarms {
+		out.Alarms[i] = visible(c, out.Alarms[i])
 	}
 	if page.Next != nil {
 		out.Next = base64.RawURLEncoding.EncodeToString(rest.Marshal(page.Next))

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/features/alarms/tracker"
 	"github.com/gemello/gemello/internal/pasttime"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
@@ -173,7 +174,7 @@ func (s *search) read(ctx context.Context, log *eventlog.Log, topic string, begi
 	err = log.ScanRange(ctx, topic, 0, begin, end, func(r *eventlog.Record) error {
 		if e, ok := s.match(r.Value); ok && (s.group == nil || s.group.has(&e, r)) {
 			if s.group != nil {
-				e.Notify = nil // sinks concern the whole hub
+				e.Notify, e.Values = nil, tracker.WithoutSensors(e.Values) // see visible
 			}
 			rows = append(rows, row{e, len(r.Value)})
 		}

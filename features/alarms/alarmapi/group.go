@@ -98,15 +98,18 @@ func (h *handlers) rulesInGroup(ctx context.Context, c *rest.Call, stored ...ala
 	return list
 }
 
-// hideSinks leaves only the kinds and times of notifications, because sinks concern the whole hub.
-func hideSinks(alarms []alarm.Alarm) {
-	for i := range alarms {
-		told := slices.Clone(alarms[i].Notifications)
-		for j := range told {
-			told[j].Sink = ""
-		}
-		alarms[i].Notifications = told
+// visible returns an alarm as the user of a call can see it. A limited user gets neither the names of sinks, which
+// concern the whole hub, nor the number of a gateway's sensors, which includes those outside the group.
+func visible(c *rest.Call, a alarm.Alarm) alarm.Alarm {
+	if c.Group == nil {
+		return a
 	}
+
+	a.Values, a.Notifications = tracker.WithoutSensors(a.Values), slices.Clone(a.Notifications)
+	for i := range a.Notifications {
+		a.Notifications[i].Sink = ""
+	}
+	return a
 }
 
 // withoutDetails replaces the engine's problem, which describes the whole hub.

@@ -77,7 +77,9 @@ func (h *handlers) acknowledge(ctx context.Context, c *rest.Call) error {
 			n, err = h.view(c).AcknowledgeAll(ctx, in.Rule, c.User.Name, in.Note)
 			out = Acknowledged{n}
 		} else {
-			out, err = h.view(c).Acknowledge(ctx, in.Rule, in.Key, c.User.Name, in.Note)
+			var a alarm.Alarm
+			a, err = h.view(c).Acknowledge(ctx, in.Rule, in.Key, c.User.Name, in.Note)
+			out = visible(c, a)
 		}
 		return err
 	})
@@ -109,7 +111,7 @@ func (h *handlers) clear(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	return reply(c, out)
+	return reply(c, visible(c, out))
 }
 
 func (h *handlers) mute(ctx context.Context, c *rest.Call) error {

@@ -1,6 +1,7 @@
 package tracker
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"time"
@@ -182,6 +183,18 @@ func silenceValues(r *Rule, s *sender) []byte {
 		return fmt.Appendf(nil, `{"silent":%q,"lastMessage":%s,"sensors":%d}`, r.Silent, mustMarshal(last), s.sensors)
 	}
 	return fmt.Appendf(nil, `{"silent":%q,"lastMessage":%s}`, r.Silent, mustMarshal(last))
+}
+
+// WithoutSensors returns the values of an alarm without the number of a silent gateway's sensors.
+func WithoutSensors(values []byte) []byte {
+	var silence struct {
+		Silent      string          `json:"silent"`
+		LastMessage json.RawMessage `json:"lastMessage"`
+	}
+	if !bytes.HasPrefix(values, []byte(`{"silent":`)) || json.Unmarshal(values, &silence) != nil || silence.LastMessage == nil {
+		return values
+	}
+	return mustMarshal(silence)
 }
 
 // mustMarshal encodes a value that consists of texts, numbers, times of the years 1 to 9999, and valid JSON.
