@@ -178,10 +178,17 @@ export function open(page, place, signal) {
           state.sort && n > MOST_SORTED && h('p', { class: 'empty' }, `A sorted list shows the first ${count(MOST_SORTED)} devices. To see others, reverse the order or add a filter.`),
           answer && !state.error && (n ? null : nothing()),
           h('div', { class: n ? '' : 'unseen' }, list.node),
+          hasInactive() && h('p', { class: 'imported' }, 'Values and activity come from messages. Imported readings are on each device’s page.'),
           command('query', ...commandWords())),
         n > 0 && tally.draw([...new Set([state.by, 'connectionState', 'status', ...known.keys()])].slice(0, 200))),
     ];
   });
+
+  /** A device that has never been active looks dead, although it may have imported readings. */
+  function hasInactive() {
+    const twins = [...(answer?.rows.values() ?? [])];
+    return may('device_history_chart') && twins.some((d) => isNaN(ms(d.lastActivityTime)));
+  }
 
   function commandWords() {
     const values = state.columns.filter(isLatest), columns = values.length ? ['deviceId', ...values].join(', ') : '*';

@@ -122,6 +122,23 @@ test('a long list is sorted and filtered as a whole, and follows the messages', 
   await page.getByText('No device matches this filter').waitFor();
 });
 
+test('a label and three values with units fit into the list on a laptop', async (t) => {
+  const n = await own(t);
+  const fields = ['temperature', 'humidity', 'pressure'].map((name) => ({
+    name,
+    type: 'number',
+    unit: '%',
+  }));
+  await n.call('PUT', 'types/room', { name: 'room', devices: "deviceId = 'hall'", fields });
+  await sender(n, 'hall', { temperature: 21, humidity: 40, pressure: 1 });
+  await n.call('PATCH', 'twins/hall', { tags: { label: 'Hall' } });
+
+  const page = await visit('#/devices', { width: 1440 }, n);
+  await heading(page, 'pressure (%)').waitFor();
+  await page.getByText('Devices by').waitFor();
+  equal(await page.locator('.rows').evaluate((list) => list.scrollWidth - list.clientWidth), 0);
+});
+
 test('a device’s values are live text, and the page says when some were dropped', async (t) => {
   const n = await own(t);
   const markup = '<img src=x onerror=alert(1)>';

@@ -1,9 +1,10 @@
 // The imports of devices and readings from files.
-import { deepEqual, equal, match } from 'node:assert/strict';
+import { deepEqual, doesNotMatch, equal, match } from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { accessible, test, visit } from '../console.js';
 import { eventually } from '../mock.js';
 import { own } from '../own.js';
+import { send } from '../states.js';
 
 const region = (page, name) => page.getByRole('region', { name, exact: true });
 const button = (page, name) => page.getByRole('button', { name, exact: true });
@@ -92,6 +93,30 @@ test('an ambiguous file of readings names the option, and the type applies', asy
   await choose(page, 'date;device;ENERGY\n01/02/2024;m1;1.050,5\n', 'again.csv');
   await button(page, 'Import 1 reading').click();
   await shows(page, 'Result', /Imported 0, and skipped 1/);
+});
+
+test('a meter that has only imported readings shows the newest, until it sends a value', async (t) => {
+  const node = await own(t);
+  await node.call('PUT', 'devices/m1', {});
+  const readings = [
+    { deviceId: 'm1', time: '2024-01-02T10:00:00Z', body: { energy: 900 } },
+    { deviceId: 'm1', time: '2024-01-03T10:00:00Z', body: { energy: 1000 } },
+    { deviceId: 'm1', time: '2024-01-03T11:00:00Z', body: { energy: 950.5 } },
+  ];
+  await eventually(() => node.call('POST', 'history/import', { id: 'old', readings }));
+
+  const page = await visit('#/devices', { zone: 'UTC' }, node);
+  const hint = page.getByText('Imported readings are on each device’s page');
+  await hint.waitFor();
+  await page.getByRole('link', { name: 'm1' }).click();
+  await shows(page, 'Latest values', /history is from 3 Jan 2024 11:00[^]*energy\s+950\.5\s/);
+  await accessible(page);
+  deepEqual((await node.call('GET', 'devices/m1/latest')).fields, []);
+
+  const message = { deviceId: 'm1', seq: 4, time: new Date().toISOString(), energy: 1200 };
+  await send('m1', message, undefined, node);
+  await shows(page, 'Latest values', /energy\s+1200/);
+  doesNotMatch(await region(page, 'Latest values').innerText(), /history|deviceId|seq|time/);
 });
 
 test('the history is kept for longer without a restart, but not for less than configured', async (t) => {
