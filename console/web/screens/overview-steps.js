@@ -1,5 +1,5 @@
-// The recommended way through a new hub. It appears on a hub without devices, and stays until all steps
-// are done or the user hides it.
+// The recommended way through a new hub. It appears on a hub without devices, and stays until the hub
+// has a device and a dashboard, or the user hides it.
 
 import { href } from '../base/address.js';
 import { get } from '../base/api.js';
@@ -75,7 +75,8 @@ export function firstSteps(signal, changed) {
     if (!found) return null;
 
     const done = steps.map((step, i) => (step.list ? found?.[i] : Boolean(devices)));
-    if (done.every(Boolean)) {
+    // Not every hub needs the steps in between.
+    if (done[0] && done.at(-1)) {
       localStorage.removeItem(KEY); // a new hub at this address gets the steps again
       return null;
     }

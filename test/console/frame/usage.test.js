@@ -96,7 +96,7 @@ test('the first steps of an empty hub stay until they are dismissed', async (t) 
   equal(await steps.count(), 0);
 });
 
-test('the first steps tick themselves, and go away when all are done', async (t) => {
+test('the first steps tick themselves, and go away with the last step', async (t) => {
   const hub = await own(t);
   const page = await visit('#/overview', {}, hub);
   const steps = page.getByRole('region', { name: 'First steps' });
@@ -110,7 +110,8 @@ test('the first steps tick themselves, and go away when all are done', async (t)
 
   const fields = [{ name: 'heat', type: 'number' }];
   await hub.call('PUT', 'types/oven', { name: 'oven', devices: "deviceId = 'd1'", fields });
-  await hub.call('PUT', 'pipelines/copy', { query: 'SELECT heat INTO copy FROM devices' });
+  await eventually(async () => equal((await done())[1], 'Give it a type'));
+
   await hub.call('PUT', 'dashboards/ovens', { title: 'Ovens', panels: [] });
   await steps.waitFor({ state: 'detached' });
 });
