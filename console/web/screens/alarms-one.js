@@ -182,7 +182,7 @@ export function alarmPage(ctx) {
         engineProblem(),
         h(
           'div',
-          { class: 'split even' },
+          { class: 'split even same-height' },
           h(
             'section',
             { class: 'sheet', 'aria-label': 'State' },

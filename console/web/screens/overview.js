@@ -41,7 +41,7 @@ export function open(page, place, signal) {
     if (status?.edge) loading ??= import('./edge.js').then((m) => { edge = m.gateway(signal, redraw); }, (e) => { edge = () => problem(e); }).then(() => redraw());
     return [
       h('div', { class: 'title' }, h('h1', {}, 'Overview'), whole && status && h('span', { class: 'about' }, 'Hub ', h('span', { class: 'm' }, status.hub), status.members || status.absent ? ', totals for all nodes. Connected to node ' : ' on node ', h('span', { class: 'm' }, status.node), `, version ${status.version}, running since `, time(status.started))),
-      edge && h('div', { key: 'edge', style: { 'margin-bottom': '16px' } }, edge()),
+      edge && h('div', { key: 'edge', class: 'own-gateway' }, edge()),
       h('div', { class: 'split' },
         h('div', { class: 'stack' },
           h('div', { class: 'attention' }, urgent(firstRun)),

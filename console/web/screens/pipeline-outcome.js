@@ -89,9 +89,9 @@ export function outcome({ signal, changed, news }) {
 /** Rows as a table of their members. @param {{ key: string | null, value: unknown, headers?: LogRecord['headers'] }[]} list @param {number} [most] columns */
 export function table(list, most = 32) {
   const columns = [...new Set(list.flatMap((r) => (r.value && typeof r.value === 'object' ? Object.keys(r.value) : [])))].slice(0, most);
-  const cell = (/** @type {any} */ v) => (typeof v === 'number' ? count(v, 3) : typeof v === 'string' ? (isTime(v) ? time(v) : v.slice(0, 200)) : json(v, { longest: 200 }));
-  const numbers = new Set(columns.filter((c) => list.every((r) => ['number', 'undefined'].includes(typeof (/** @type {any} */ (r.value))?.[c]))));
+  const cell = (/** @type {any} */ v) => (v === null ? '–' : typeof v === 'number' ? count(v, 3) : typeof v === 'string' ? (isTime(v) ? time(v) : v.slice(0, 200)) : json(v, { longest: 200 }));
+  const numbers = new Set(columns.filter((c) => list.every((r) => typeof (Object(r.value)[c] ?? 0) === 'number')));
   if (!columns.length) return h('table', {}, h('tbody', {}, list.map((r) => h('tr', {}, h('td', { class: 'm' }, r.key), h('td', { class: 'm' }, json(r.value, { longest: 200 }))))));
   return h('table', { class: 'rows-out' }, h('thead', {}, h('tr', {}, columns.map((c) => h('th', { class: numbers.has(c) ? 'n' : '', title: c }, inWords(c))), h('td', { class: 'rest' }))),
-    h('tbody', {}, list.map((r) => h('tr', {}, columns.map((c) => h('td', { class: numbers.has(c) ? 'm n' : 'm' }, Object.hasOwn(Object(r.value), c) ? cell(/** @type {any} */ (r.value)[c]) : '')), h('td', { class: 'rest' }, KINDS.get(String(r.headers?.kind)))))));
+    h('tbody', {}, list.map((r) => h('tr', {}, columns.map((c) => h('td', { class: numbers.has(c) ? 'n' : c === 'deviceId' ? 'm' : '' }, Object.hasOwn(Object(r.value), c) ? cell(/** @type {any} */ (r.value)[c]) : '')), h('td', { class: 'rest' }, KINDS.get(String(r.headers?.kind)))))));
 }

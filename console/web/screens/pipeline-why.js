@@ -59,7 +59,7 @@ export function why(o) {
 }
 
 /** @param {string} name @param {string} value @param {string} [tone] */
-const fact = (name, value, tone) => [h('dt', {}, name), h('dd', { class: tone ? `m ${tone}` : 'm' }, value)];
+const fact = (name, value, tone) => [h('dt', {}, name), h('dd', { class: tone }, value)];
 
 /** The command that asks the same. @param {string} name @param {string} key @param {number} end */
 export const asks = (name, key, end) => ['pipeline', 'why', operand(name), ...(key ? ['--key', key] : []), '--end', iso(end) || 'TIME'];

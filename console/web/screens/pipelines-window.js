@@ -140,7 +140,7 @@ export function lastWindow(place, signal) {
     ];
   }
   /** @param {unknown} v */
-  const cell = (v) => h('td', { class: typeof v === 'number' ? 'n' : '' }, typeof v === 'number' ? count(v, 3) : typeof v === 'string' ? (/^\d{4}-\d\d-\d\dT/.test(v) ? h('time', { title: v }, clock(v)) : v.slice(0, 60)) : json(v, { longest: 60 }));
+  const cell = (v) => h('td', { class: typeof v === 'number' ? 'n' : '' }, v == null ? '–' : typeof v === 'number' ? count(v, 3) : typeof v === 'string' ? (/^\d{4}-\d\d-\d\dT/.test(v) ? h('time', { title: v }, clock(v)) : v.slice(0, 60)) : json(v, { longest: 60 }));
 
   const wanted = place.query.get('pipeline') ?? '';
   hub.watch(({ pipelines }) => {

@@ -103,7 +103,7 @@ export function messageTests(signal, changed) {
           : !all.length ? empty('No device has sent a message recently, so there is nothing to test the routes with. Click CLI for a command that starts a simulated device.', 'simulate', '--devices', 1)
             : h('ul', { class: 'messages' }, all.map((m, i) => h('li', { key: `${m.record.partition}:${m.record.offset}` }, h('button', {
               type: 'button', 'aria-pressed': i === chosen, class: m.draft === false ? 'passed' : '', click: () => { chosen = i; redraw(); },
-            }, time(m.record.timestamp), h('span', { class: 'm' }, m.record.key), h('span', { class: 'm to' }, draft ? (m.draft === undefined ? '…' : m.draft ? 'matches' : 'does not match') : `→ ${goal(m.verdict)}`))))));
+            }, time(m.record.timestamp), h('span', { class: 'm' }, m.record.key), h('span', { class: draft ? 'to' : 'm to' }, draft ? (m.draft === undefined ? '…' : m.draft ? 'matches' : 'does not match') : `→ ${goal(m.verdict)}`))))));
     },
 
     /** The selected message, and why each route matches it or not. @param {import('../api').Route[]} routes */

@@ -214,7 +214,7 @@ test('a window is not called open once some of its rows exist', async (t) => {
 test('the rows of a closed window are read until all partitions have committed theirs', async (t) => {
   const query = 'SELECT deviceId, System.Timestamp() AS windowEnd INTO o FROM devices GROUP BY deviceId, TumblingWindow(second, 10)';
   const now = new Date(), end = new Date(Math.floor(now.getTime() / 10_000 - 1) * 10_000).toISOString();
-  const rows = ['d1', 'd2', 'd3'].map((key, partition) => JSON.stringify({ topic: 'o', partition, offset: 0, timestamp: end, key, value: { deviceId: key, windowEnd: end } }));
+  const rows = ['d1', 'd2', 'd3'].map((key, partition) => JSON.stringify({ topic: 'o', partition, offset: 0, timestamp: end, key, value: { deviceId: key, mean: null, windowEnd: end } }));
   let committed = 0;
   const { node, page } = await mocked({
     'GET pipelines/p': (/** @type {any} */ _, /** @type {any} */ a) => a.json(pipeline({ query })),
@@ -227,4 +227,5 @@ test('the rows of a closed window are read until all partitions have committed t
     partitions: [{ partition: 0, arrival: now, newest: now, watermark: now, lag: 0, in: 9, out: 3, adjusted: 0, dropped: 0 }],
   });
   await page.locator('.rows-out').getByText('d3').waitFor();
+  deepEqual(await page.locator('.rows-out td.n').allTextContents(), ['–', '–', '–']);
 });
