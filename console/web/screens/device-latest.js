@@ -142,7 +142,7 @@ export function latestSection(ctx) {
     const fields = withoutEnvelope(past?.fields ?? sent);
     const source = past && `The newest reading in the history is from ${when(past.time, now())}.`;
     return [
-      past && h('p', { class: 'source' }, `${source} Imported readings set no latest values.`),
+      past && h('p', { class: 'source' }, source),
       old && h('p', { class: 'note' }, `Readings too old for the latest values: ${old}. ${advice}`),
       truncated &&
         h(
