@@ -20,11 +20,16 @@ const COUNTERS = '[$counters]';
 const SILENT =
   'DATEDIFF(day, MAX(CASE WHEN step IS NOT NULL THEN System.Timestamp() END), MAX(System.Timestamp()))';
 
-/**
- * Meters are read at any interval, so a meter has stopped if it is silent for twice its usual interval.
- * The last day may not be over yet, and a weekend without readings does not count as a stop.
- */
-const STOPPED = `${SILENT} > 2 AND (${SILENT} - 1) * 86400 >= 2 * LASTVALUE(usual)`;
+/** The same silence in seconds. In a period that goes on, the last day may not be over yet. */
+const SILENT_SECONDS =
+  'DATEDIFF(second, MAX(CASE WHEN step IS NOT NULL THEN readAt END), MAX(System.Timestamp()))' +
+  ' - CASE WHEN MAX(System.Timestamp()) < System.Timestamp() THEN 86400 ELSE 0 END';
+
+/** A weekend without readings does not count as a stop. */
+const STOP_DAYS = 3;
+
+/** Meters are read at any interval, so a meter has stopped if it is silent for twice its usual interval. */
+const STOPPED = `${SILENT} >= ${STOP_DAYS} AND ${SILENT_SECONDS} >= 2 * LASTVALUE(usual)`;
 
 /** A meter's first reading comes more than its usual interval after the start of the period. */
 const BEGINS_LATE =
@@ -91,7 +96,10 @@ function periodSteps(form, { all }, name) {
 
   // The step over a gap includes consumption from before the period, so a long gap marks the period.
   const unitsBefore = `(DATEDIFF(second, MIN(gapFrom), MIN(System.Timestamp())) / ${seconds}.0 - 1)`;
-  const resumed = `${unitsBefore} * (COUNT(step) + 1) >= 2 * COUNT(*)`;
+  const isLong = `${unitsBefore} * (COUNT(step) + 1) >= 2 * COUNT(*)`;
+  // A gap that has not marked the earlier month or year as stopped does not mark the later one either.
+  const hasManyDays = period === 'month' || period === 'year';
+  const resumed = hasManyDays ? `(${isLong} AND ${unitsBefore} > ${STOP_DAYS})` : isLong;
 
   return [
     step('steps', [

@@ -38,7 +38,10 @@ func lacksMeters(m *rows.Member) bool {
 
 // incomplete records that a row lacks a meter. period may be empty.
 func (n *notes) incomplete(period windows.Span) {
-	w := warning.Coded{Code: doubts.IncompleteRows, Message: "a meter lacks readings, so the values that include it may be wrong; group by device to see which"}
+	const message = "a meter lacks readings or has a wrong one, so the marked values may be wrong; " +
+		"find it in a table by device, and import or correct its readings"
+
+	w := warning.Coded{Code: doubts.IncompleteRows, Message: message}
 	if !slices.Contains(n.Warnings, w) {
 		n.warn(w)
 	}

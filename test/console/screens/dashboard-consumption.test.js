@@ -383,6 +383,20 @@ test('the months on both sides of a gap are marked, also in separate ranges', as
   deepEqual(await consumption(hub, {}, midnight(0), end), ['515.1']);
 });
 
+test('a short gap marks both of its months, or neither', async (t) => {
+  const hub = await own(t);
+  const isBetween = (time, day) => time > midnight(0, day) && time < midnight(1, 2);
+  const isEvenDay = (time) => Math.floor((time - midnight(0)) / 86_400_000) % 2 !== 0;
+  await dailyMeter(hub, 'both', { skips: (time) => isEvenDay(time) || isBetween(time, 28) });
+  await dailyMeter(hub, 'neither', { skips: (time) => isBetween(time, 30) });
+
+  const months = (id) =>
+    consumption(hub, { ...monthly, filters: only(id) }, midnight(0), midnight(2));
+  const marks = async (id) => (await months(id)).slice(0, 2).map((row) => row.endsWith('!'));
+  deepEqual(await marks('both'), [true, true]);
+  deepEqual(await marks('neither'), [false, false]);
+});
+
 test('a meter that stops early in a month is judged by its earlier readings', async (t) => {
   const hub = await own(t);
   await dailyMeter(hub, 'stops', { skips: (time) => time > midnight(1, 2) });
