@@ -56,7 +56,8 @@ func (p panelRun) run(ctx context.Context, s *state, r pastsql.Range, now time.T
 }
 
 func (p panelRun) read(ctx context.Context, s *state, r pastsql.Range) (a answer, err error) {
-	if p.query, err = p.withoutGlitches(ctx, r); err != nil {
+	p.query, err = p.withoutGlitches(ctx, r)
+	if err != nil {
 		return nil, err
 	}
 
