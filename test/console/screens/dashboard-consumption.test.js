@@ -99,10 +99,9 @@ test('monthly consumption is built by clicking, and a caretaker sees one buildin
     await chart.getByRole('status').textContent(),
     `January ${YEAR}Previous yearHarbor100 kWh80 kWhLinden200 kWh160 kWh`,
   );
-  equal(
-    await tile(page, 'Heat consumption').locator('.single').textContent(),
-    '3,500 kWh+21.5% Previous period: 2,880 kWh',
-  );
+  // The year lacks the December of Flat A2, so a percentage would mislead.
+  const total = (within) => tile(within, 'Heat consumption').locator('.single').textContent();
+  equal(await total(page), '3,500 kWhPrevious period: 2,880 kWh');
   await accessible(page);
 
   // Without the wrong reading, its step counts in the month of the next reading.
@@ -144,6 +143,14 @@ test('monthly consumption is built by clicking, and a caretaker sees one buildin
   equal(
     await tile(phone, title).evaluate((e) => getComputedStyle(e).backgroundColor),
     'rgb(255, 255, 255)',
+  );
+
+  // The missing reading is the remedy.
+  const readings = [{ deviceId: 'a2', time: midnight(12), body: { energy: 2200 } }];
+  await hub.call('POST', 'history/import', { name: 'december.csv', readings });
+  const later = await visit('#/dashboards/heat', { zone: 'Asia/Tokyo' }, hub);
+  await eventually(async () =>
+    equal(await total(later), '3,600 kWh+25.0% Previous period: 2,880 kWh'),
   );
 });
 
@@ -203,7 +210,9 @@ test('the period in which a meter stops is marked, but not that of a meter that 
         .filter((row) => row.$missing && row.energy)
         .map((row) => `${row.deviceId} ${row.energy}`),
     );
-    deepEqual(marked, [['daily 19'], ['daily 19'], ['daily 19']]);
+    // a2 has missed both readings of December, so that month has no value, and its year is too low.
+    const ofYear = ['a2 1100', 'daily 19'];
+    deepEqual(marked, [['daily 19'], ofYear, ofYear]);
   });
 });
 
