@@ -109,14 +109,17 @@ func (l *life) hasClearedByOldReading() bool {
 	return false
 }
 
-// countSilentDevices counts the devices that have been silent for so long that the alarm rule is blind to them.
+// countSilentDevices counts the devices whose newest measurement is so old that the alarm rule is blind to them. An
+// upload of older readings tells the rule nothing about the present.
 func (l *life) countSilentDevices() (count int64) {
 	const silentAfter = 26 * time.Hour
 
 	heard := map[string]time.Time{}
 	for _, r := range l.model.Readings {
-		if device, exists := l.model.Devices[r.Device]; exists && r.Import == "" && r.DeviceCreated.Equal(device.Created) {
-			heard[r.Device] = r.Sent
+		device, exists := l.model.Devices[r.Device]
+		wasSent := exists && r.Import == "" && r.DeviceCreated.Equal(device.Created)
+		if wasSent && r.Measured.After(heard[r.Device]) {
+			heard[r.Device] = r.Measured
 		}
 	}
 
