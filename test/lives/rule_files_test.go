@@ -39,7 +39,7 @@ func (l *life) mergeTables() (tables map[string]table) {
 
 	// A window can close during the flush, or retention can take a row.
 	tables = l.queryAllTables()
-	l.insist(func() error {
+	merge := func() error {
 		before := tables
 
 		flush{Merge: true}.do(l)
@@ -53,7 +53,16 @@ func (l *life) mergeTables() (tables map[string]table) {
 			return fmt.Errorf("each flush changes the tables, last from %v to %v", before, tables)
 		}
 		return nil
-	})
+	}
+
+	// A cluster's attempt takes longer than insist goes on, so it would never be repeated.
+	for spare := 2; l.Nodes > 1 && spare > 0; spare-- {
+		if merge() == nil {
+			return tables
+		}
+	}
+
+	l.insist(merge)
 	return tables
 }
 
