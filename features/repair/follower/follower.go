@@ -169,6 +169,14 @@ func (f *Follower) await(ctx context.Context, offset int64) error {
 	return nil
 }
 
+// awaitLoad waits until the follower has loaded the topic, if the hub has one.
+func (f *Follower) awaitLoad(ctx context.Context) error {
+	if !f.hasTopic() {
+		return nil
+	}
+	return f.await(ctx, 0)
+}
+
 // CatchUp returns when the node has all that the leader had committed before the call.
 func (f *Follower) CatchUp(ctx context.Context) error {
 	stable, err := f.o.Log.Stable(ctx, f.topic)
@@ -180,10 +188,26 @@ func (f *Follower) CatchUp(ctx context.Context) error {
 
 // Of returns the doubtful windows of a topic. It uses the log only while the node starts.
 func (f *Follower) Of(ctx context.Context, topic string) (doubts.Table, error) {
-	if f.hasTopic() {
-		if err := f.await(ctx, 0); err != nil {
-			return doubts.Table{}, err
-		}
+	if err := f.awaitLoad(ctx); err != nil {
+		return doubts.Table{}, err
 	}
 	return doubts.Table{Topic: topic, Writers: f.current().writers[topic], Remarks: f.remarksOn(topic), Now: windows.TickOf(f.o.Now())}, nil
+}
+
+// FrozenAt returns [schedule.Ledger.FrozenAt] for some windows of a pipeline. It uses the log only while the node starts.
+func (f *Follower) FrozenAt(ctx context.Context, pipeline string, plan schedule.Plan, ends windows.Span) (func(string, windows.Tick) int64, error) {
+	if err := f.awaitLoad(ctx); err != nil {
+		return nil, err
+	}
+
+	f.mu.Lock()
+	defer f.mu.Unlock()
+
+	var ledger schedule.Ledger
+	key := schedule.KeyPrefix + pipeline
+	if r := f.records[key]; r != nil {
+		f.decode(key, r)
+		ledger.Pinned = r.pinned
+	}
+	return ledger.FrozenAt(plan, schedule.Piece{Ends: ends}), nil
 }

@@ -27,6 +27,7 @@ type record struct {
 	decoded bool
 	table   *tables.Table
 	pending doubts.Set
+	pinned  schedule.Set
 }
 
 // current returns the view, which it makes again after a change.
@@ -52,7 +53,7 @@ func (f *Follower) decode(key string, r *record) {
 	if strings.HasPrefix(key, tables.KeyPrefix) {
 		r.table, err = tables.Decode(r.value)
 	} else if ledger, failure := schedule.Decode(r.value); failure == nil {
-		r.pending = ledger.Queue()
+		r.pending, r.pinned = ledger.Queue(), ledger.Pinned
 	} else {
 		err = failure
 	}

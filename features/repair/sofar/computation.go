@@ -120,10 +120,16 @@ func (c *computation) addOutput(ctx context.Context, open *openRows, o *graph.Ou
 func (c *computation) compute(
 	ctx context.Context, p *recompute.Pipeline, piece recompute.Piece, in *inputs, emit func(recompute.Change) error,
 ) (recompute.Outcome, error) {
+	// A longer window, or one with HOLD, can have readings to which a repair has given the present twins.
+	frozenAt, err := c.o.Doubts.FrozenAt(ctx, p.Name(), p.Plan, piece.Ends)
+	if err != nil {
+		return recompute.Outcome{}, err
+	}
+
 	place := c.Place()
 	defer place.Release()
 
-	o := recompute.Options{Past: place.Options, Twins: place.Twins, Now: c.present.Now.Time(), Missing: in.missing}
+	o := recompute.Options{Past: place.Options, Twins: place.Twins, FrozenAt: frozenAt, Now: c.present.Now.Time(), Missing: in.missing}
 	o.Past.Reader = in
 	if stamps := c.o.Doubts.Settings().Stamps()[p.Name()]; stamps != nil {
 		o.Stamp = stamps.Newest
