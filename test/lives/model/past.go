@@ -35,7 +35,14 @@ func (p Past) First() Past {
 
 // IsJudged reports whether the rules apply to the row, when the input has rested since restedFrom.
 func (p Past) IsJudged(restedFrom, now time.Time) bool {
-	isClosed := p.Window.To.Before(restedFrom)
+	// Without repair, an edit leaves the earlier rows as they are, and a request reaches such a row only when the window
+	// that replaces it has closed.
+	end := p.Window.To
+	if p.Pipeline.Repair == 0 {
+		end = WindowOf(end, p.Pipeline.Window).To
+	}
+
+	isClosed := end.Before(restedFrom)
 	mayHaveExpired := p.Window.To.Add(p.Tables[p.Pipeline.Name].Keeps - margin).Before(now)
 	return isClosed && !mayHaveExpired && p.isPromised()
 }
