@@ -48,7 +48,7 @@ func (h *halves) survey(l *layout, r *record, text string, t *times) {
 	}
 
 	h.column, h.hasDates = l.time, isDate(text) || (isDigits(text) && len(text) == len("20060102"))
-	isDecided := l.clock != "" || l.alone || l.exported || l.envelope
+	isDecided := l.knowsClock() || l.exported || l.envelope
 	h.whole = isDecided || (!h.hasDates && !h.clock.MatchString(text))
 	if h.whole || len(h.others) > 0 {
 		return
@@ -60,8 +60,13 @@ func (h *halves) survey(l *layout, r *record, text string, t *times) {
 			continue
 		}
 
-		isClock := h.clock.MatchString(cell) || namesClock(f.Name, l.time)
-		if (h.hasDates && isClock) || (!h.hasDates && isDate(cell)) {
+		var isOtherHalf bool
+		if h.hasDates {
+			isOtherHalf = h.clock.MatchString(cell) || namesClock(f.Name, l.time)
+		} else {
+			isOtherHalf = isDate(cell)
+		}
+		if isOtherHalf {
 			h.others = append(h.others, Field{Name: f.Name, Cell: cell})
 		}
 	}

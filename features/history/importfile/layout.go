@@ -76,7 +76,7 @@ func findLayout(columns []string, o *Options) (l *layout, err error) {
 		if err = l.chooseTime(columns, o.TimeColumn); err != nil {
 			return nil, err
 		}
-		if l.clock == "" && !l.alone && slices.Equal(dates, []string{l.time}) && len(clocks) == 1 {
+		if !l.knowsClock() && slices.Equal(dates, []string{l.time}) && len(clocks) == 1 {
 			l.clock = clocks[0]
 		}
 	case l.exported:
@@ -124,6 +124,9 @@ func findLayout(columns []string, o *Options) (l *layout, err error) {
 	}
 	return l, nil
 }
+
+// knowsClock reports whether the time of day has a column, or is known to have none.
+func (l *layout) knowsClock() bool { return l.clock != "" || l.alone }
 
 // chooseTime sets the columns that [Options.TimeColumn] names. A name may itself contain a comma.
 func (l *layout) chooseTime(columns []string, names string) (err error) {
