@@ -23,6 +23,12 @@ func Clause(message string) string {
 	return clause
 }
 
+// Advice returns what follows the first semicolon of a message, and thus what [Clause] leaves out. It may be empty.
+func Advice(message string) string {
+	_, advice, _ := strings.Cut(message, "; ")
+	return advice
+}
+
 // Sentence returns a text with a capital letter and a full stop. A first word that is a command, a key or
 // a path keeps its spelling.
 func Sentence(text string) string {

@@ -21,3 +21,14 @@ func TestAClauseIsAWholeSentence(t *testing.T) {
 		}
 	}
 }
+
+func TestAdviceIsWhatAClauseLeavesOut(t *testing.T) {
+	for message, want := range map[string]string{
+		"the disk is full; free some space; or move the data": "free some space; or move the data",
+		"the disk is full": "",
+	} {
+		if got := Advice(message); got != want {
+			t.Errorf("the advice of %q is %q, want %q", message, got, want)
+		}
+	}
+}

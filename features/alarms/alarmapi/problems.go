@@ -14,10 +14,9 @@ func problemsOf(r *alarm.Rule, s *engine.RuleStatus, sinks []string) (list []war
 	subject := "rule " + r.Name
 
 	if text := missingSink(r, sinks); text != "" {
-		message, advice, _ := strings.Cut(text, "; ")
 		list = append(list, warning.Problem{
 			Code: "ruleSinkMissing", Subject: subject, Severity: warning.Major,
-			Message: warning.Sentence(message), Action: warning.Sentence(advice),
+			Message: warning.Sentence(warning.Clause(text)), Action: warning.Sentence(warning.Advice(text)),
 		})
 	}
 

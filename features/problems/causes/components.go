@@ -89,7 +89,7 @@ func problemOf(c *api.Component, k kind) warning.Problem {
 
 	// Some advice has several clauses, of which the first is the action.
 	next := cmp.Or(c.Next, k.action, "look for the reason in the node's log messages")
-	if _, advice, _ := strings.Cut(c.Cause, "; "); k.adviceInCause && advice != "" {
+	if advice := warning.Advice(c.Cause); k.adviceInCause && advice != "" {
 		next = advice
 	}
 	p.Action = warning.Sentence(warning.Clause(next))

@@ -82,7 +82,7 @@ func rejection(code, subject, format, noun string, refusals []api.RefusedSignIn)
 
 	if only := &refusals[0]; len(refusals) == 1 {
 		p.Message = warning.Sentence(warning.Clause(fmt.Sprintf(format, noun+" "+clientOf(only)) + ": " + only.Reason))
-		if _, advice, _ := strings.Cut(only.Reason, "; "); advice != "" {
+		if advice := warning.Advice(only.Reason); advice != "" {
 			p.Action = warning.Sentence(warning.Clause(advice))
 		}
 	}
