@@ -194,7 +194,7 @@ func (f *Follower) Of(ctx context.Context, topic string) (doubts.Table, error) {
 	return doubts.Table{Topic: topic, Writers: f.current().writers[topic], Remarks: f.remarksOn(topic), Now: windows.TickOf(f.o.Now())}, nil
 }
 
-// FrozenAt returns [schedule.Ledger.FrozenAt] for some windows of a pipeline. It uses the log only while the node starts.
+// FrozenAt returns [schedule.Set.FrozenAt] for some windows of a pipeline. It uses the log only while the node starts.
 func (f *Follower) FrozenAt(ctx context.Context, pipeline string, plan schedule.Plan, ends windows.Span) (func(string, windows.Tick) int64, error) {
 	if err := f.awaitLoad(ctx); err != nil {
 		return nil, err
@@ -203,11 +203,11 @@ func (f *Follower) FrozenAt(ctx context.Context, pipeline string, plan schedule.
 	f.mu.Lock()
 	defer f.mu.Unlock()
 
-	var ledger schedule.Ledger
+	var pinned schedule.Set
 	key := schedule.KeyPrefix + pipeline
 	if r := f.records[key]; r != nil {
 		f.decode(key, r)
-		ledger.Pinned = r.pinned
+		pinned = r.pinned
 	}
-	return ledger.FrozenAt(plan, schedule.Piece{Ends: ends}), nil
+	return pinned.FrozenAt(plan, schedule.Piece{Ends: ends}), nil
 }

@@ -52,7 +52,7 @@ type attempt struct {
 // begin takes what the piece needs of the tables. It requires the lock.
 func (a *attempt) begin() {
 	a.missing, a.unlisted = a.worker.missingRows()
-	a.frozenAt = a.worker.ledger.FrozenAt(a.plan, a.piece)
+	a.frozenAt = a.worker.ledger.Pinned.FrozenAt(a.plan, a.piece)
 	a.guards = map[string]*tables.Guard{}
 	for _, t := range a.worker.ledger.Tables {
 		if t.Output != nil {

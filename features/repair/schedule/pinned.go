@@ -52,9 +52,9 @@ func (l *Ledger) beforePins(plan Plan, p Piece) Piece {
 	return p
 }
 
-// FrozenAt returns [recompute.Options.FrozenAt] for a piece. The result does not refer to the ledger.
-func (l *Ledger) FrozenAt(plan Plan, p Piece) func(device string, at windows.Tick) int64 {
-	pins := doubts.Set(l.Pinned).Where(func(e doubts.Entry) bool { return e.Ends.Overlaps(p.Ends.Widen(plan.Reach(), plan.Reach())) })
+// FrozenAt returns [recompute.Options.FrozenAt] for a piece, if s is [Ledger.Pinned]. The result does not refer to s.
+func (s Set) FrozenAt(plan Plan, p Piece) func(device string, at windows.Tick) int64 {
+	pins := doubts.Set(s).Where(func(e doubts.Entry) bool { return e.Ends.Overlaps(p.Ends.Widen(plan.Reach(), plan.Reach())) })
 	pins = pins.Changed(func(e *doubts.Entry) {
 		if e.Ends.Has(p.FirstEnd(plan)) {
 			e.Ends.After = windows.Unset
