@@ -51,6 +51,7 @@ type attempt struct {
 
 // begin takes what the piece needs of the tables. It requires the lock.
 func (a *attempt) begin() {
+	a.piece.Edited = windows.TickOf(time.UnixMicro(int64(a.closure.Stamp)))
 	a.missing, a.unlisted = a.worker.missingRows()
 	a.frozenAt = a.worker.ledger.Pinned.FrozenAt(a.plan, a.piece)
 	a.guards = map[string]*tables.Guard{}

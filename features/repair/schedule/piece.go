@@ -30,6 +30,7 @@ type Piece struct {
 	DryRun, PresentTwins, Force, More bool
 	Repair                            tables.Repair
 	Counted                           windows.Tick // see [Request.Counted]
+	Edited                            windows.Tick // see [tables.Piece]
 }
 
 // Careful reports whether the piece must keep the rows that it would withdraw, or in which it would empty a value.
@@ -143,7 +144,7 @@ func (l *Ledger) Settle(plan Plan, p Piece, guards map[string]*tables.Guard, fou
 	}
 
 	answered, others := l.Round.cut(plan, p.Ends.Last(), p.Devices)
-	piece := tables.Piece{Repair: p.Repair, Devices: p.Devices, Pending: doubts.Set(answered), PresentTwins: p.PresentTwins}
+	piece := tables.Piece{Repair: p.Repair, Devices: p.Devices, Pending: doubts.Set(answered), PresentTwins: p.PresentTwins, Edited: p.Edited}
 
 	var uncomputed doubts.Set
 	for topic, f := range found {

@@ -28,6 +28,8 @@ type Piece struct {
 	Pending doubts.Set
 	// PresentTwins says that the owner wants the windows to have the present twins.
 	PresentTwins bool
+	// Edited is when the pipeline was last changed.
+	Edited windows.Tick
 }
 
 // Curable returns the windows that a remedy computes. Computing those that await a reread would change nothing.
@@ -106,6 +108,9 @@ func (t *Table) Settle(p Piece, g *Guard, found recompute.Findings, now windows.
 	}
 
 	rewritten := slices.Concat(t.takeRewritten(), found.Written)
+	if p.Repair == Range {
+		t.reopenAcceptedBefore(p.Edited, covered, now)
+	}
 
 	// Only a reread ends the wait for a reread.
 	settled := t.Entries.Where(func(e doubts.Entry) bool { return !e.AwaitsReread() })
@@ -154,8 +159,39 @@ func (t *Table) Settle(p Piece, g *Guard, found recompute.Findings, now windows.
 		t.Begin = min(t.Begin, rows.Span().After)
 	}
 	if p.Repair == Range {
+		t.doubtUnreplaced(found, now)
 		t.cover(found.Computed)
 	}
+}
+
+// reopenAcceptedBefore takes back the accepts from before an edit, in the windows to which a range has applied that edit.
+// The owner has agreed to the rows of the earlier query. With the setting repair, the edit itself adds a doubt.
+func (t *Table) reopenAcceptedBefore(edited windows.Tick, covered doubts.Set, now windows.Tick) {
+	if t.Output == nil || t.Output.Pipeline.Repair > 0 {
+		return
+	}
+
+	isEarlier := func(e doubts.Entry) bool { return e.Accepted && e.Since < edited && !e.AwaitsReread() }
+	isLater := func(e doubts.Entry) bool { return e.Accepted && e.Since >= edited }
+	earlier := t.Entries.Where(isEarlier).Common(covered).Without(t.Entries.Where(isLater))
+
+	reopened := earlier.Changed(func(e *doubts.Entry) { e.Accepted, e.Since = false, now })
+	t.set(slices.Concat(t.without(earlier), reopened))
+}
+
+// doubtUnreplaced makes the rows of other windows outdated that a range has kept. Without the setting repair, the edit
+// has left them final. But the owner has now asked for the present windows, which the table lacks.
+func (t *Table) doubtUnreplaced(found recompute.Findings, now windows.Tick) {
+	// With these obstacles, a row only waits for the window that replaces it, or for a range that includes it.
+	isStuck := func(e doubts.Entry) bool {
+		return e.Obstacle.Code != reasons.OpenSuccessor && e.Obstacle.Code != reasons.OverlapAtEdge
+	}
+	known := t.Entries.Where(func(e doubts.Entry) bool { return e.IsOpen() || HasOtherEnds(e.Cause.Code) })
+
+	outdated := found.Unreplaced.Where(isStuck).Without(known).Changed(func(e *doubts.Entry) {
+		e.State, e.Cause, e.Since = doubts.Outdated, reasons.Reason{Code: reasons.WindowsChanged}, now
+	})
+	t.set(slices.Concat(t.Entries, outdated))
 }
 
 // doubtFormerTwins makes the rows outdated that a repair with the present twins has kept. The owner has said that

@@ -156,6 +156,56 @@ func TestAnAcceptedMissingRowIsInDoubtAgainIfItCannotGetThePresentTwins(t *testi
 	expect(t, table.Entries.Where(doubts.Entry.IsOpen), "1-2 outdated former-twins lost-to-expiry")
 }
 
+func TestARowOfOtherWindowsIsOutdatedIfARangeCannotReplaceIt(t *testing.T) {
+	const accepted = "1-2 incomplete restored accepted"
+	for name, c := range map[string]struct {
+		accepted, obstacle reasons.Code
+		want               []string
+	}{
+		"the owner has accepted only a loss": {
+			reasons.Restored, reasons.LostToRestore, []string{accepted, "1-2 outdated windows-changed lost-to-restore"},
+		},
+		"the owner has accepted the other windows": {
+			reasons.WindowsChanged, reasons.LostToRestore, []string{"1-2 outdated windows-changed accepted"},
+		},
+		"the successor is still open": {reasons.Restored, reasons.OpenSuccessor, []string{accepted}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			table := newTable()
+			table.Add(at("", 1, 2), because(c.accepted), now)
+			table.Accept(nil, now)
+
+			kept := at("", 1, 2).Changed(func(e *doubts.Entry) { e.Obstacle = because(c.obstacle) })
+			found := recompute.Findings{Computed: span(1, 4), Kept: kept, Unreplaced: kept}
+			table.Settle(Piece{Repair: Range}, table.BeginPiece(Range), found, now)
+			expect(t, table.Entries, c.want...)
+		})
+	}
+}
+
+func TestWithoutRepairARangeTakesBackAnAcceptFromBeforeAnEdit(t *testing.T) {
+	for name, c := range map[string]struct {
+		repair, edited windows.Tick
+		want           []string
+	}{
+		"edited since":  {edited: now + 1, want: []string{"1-2 incomplete restored lost-to-restore", "5-6 incomplete restored accepted"}},
+		"edited before": {edited: now - 1, want: []string{"1-2 incomplete restored accepted", "5-6 incomplete restored accepted"}},
+		"with repair":   {repair: windows.Day, edited: now + 1, want: []string{"1-2 incomplete restored accepted", "5-6 incomplete restored accepted"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			table := newTable()
+			table.Output.Pipeline.Repair = c.repair
+			table.Add(at("", 1, 6), because(reasons.Restored), now)
+			table.Accept(nil, now)
+
+			lacking := at("", 1, 2).Changed(func(e *doubts.Entry) { e.Obstacle = because(reasons.LostToRestore) })
+			found := recompute.Findings{Computed: span(1, 4), Lacking: lacking}
+			table.Settle(Piece{Repair: Range, Edited: c.edited}, table.BeginPiece(Range), found, now+hour)
+			expect(t, table.Entries, c.want...)
+		})
+	}
+}
+
 func TestAnAcceptedLossStaysAcceptedWhileItsRowIsMarked(t *testing.T) {
 	table := newTable()
 	table.Add(at("a", 1, 2), because(reasons.InputLost), now)

@@ -17,7 +17,8 @@ import (
 //   - Only [Table.Settle], [Table.Accept] and the end of the rows take the doubt from a window. A reread hands its
 //     windows over to the queue.
 //   - A window that a repair keeps stays as it is, and gets the obstacle. Keeping a window adds no doubt,
-//     unless the repair was to replace its twins, or to compute the window for the first time.
+//     unless the repair was to replace its twins or the rows of other windows, or to compute it for the first time.
+//   - An accept holds only for the query of its time.
 //   - What enters during a piece outlasts that piece, whose scan may have missed the cause.
 //
 // Why not store the doubt in each row's label: a missing row has no label, and an edit would have to write every row

@@ -401,12 +401,7 @@ func (r *repair) withdrawOrKeep(t *topic, earlier *row) error {
 	}
 
 	if found != nil {
-		r.keep(t, found, device, label.End, earlier, isCounted)
-
-		// The table may have its doubt only about a successor, and that successor may have no row to be kept.
-		for _, out := range t.outputs {
-			t.kept.Add(device, out.successors(label), doubts.Doubt{Obstacle: found.reason})
-		}
+		r.keepEarlier(t, found, device, earlier, isCounted)
 		return nil
 	}
 

@@ -17,6 +17,19 @@ func (r *repair) keep(t *topic, o *obstacle, device string, end windows.Tick, sh
 	}
 }
 
+// keepEarlier is keep for a row of other windows or groups.
+func (r *repair) keepEarlier(t *topic, o *obstacle, device string, earlier *row, isCounted bool) {
+	label, doubt := &earlier.label, doubts.Doubt{Obstacle: o.reason}
+	r.keep(t, o, device, label.End, earlier, isCounted)
+	t.unreplaced.Add(device, windows.Instant(label.End), doubt)
+
+	// The table may have its doubt only about a successor, and that successor may have no row to be kept.
+	for _, out := range t.outputs {
+		t.kept.Add(device, out.successors(label), doubt)
+		t.unreplaced.Add(device, out.successors(label), doubt)
+	}
+}
+
 // report adds some rows to [Outcome.Kept].
 func (r *repair) report(o *obstacle, ends windows.Span, rows int64) {
 	at := slices.IndexFunc(r.outcome.Kept, func(k Kept) bool { return k.Reason == o.reason })
@@ -67,7 +80,8 @@ func (r *repair) findings(t *topic) Findings {
 
 	return Findings{
 		Computed: computed,
-		Kept:     t.kept.Set(), Lacking: lacking.Set(), Marked: t.marked.Set(), Written: t.written.Set(),
+		Kept:     t.kept.Set(), Lacking: lacking.Set(), Unreplaced: t.unreplaced.Set(),
+		Marked: t.marked.Set(), Written: t.written.Set(),
 	}
 }
 

@@ -133,6 +133,8 @@ type Findings struct {
 	// Kept has the rows that stay although they may be wrong, and Lacking the windows whose input is partly gone,
 	// whether or not they have rows.
 	Kept, Lacking doubts.Set
+	// Unreplaced is the part of Kept that has rows of other windows or groups, and the windows that were to replace them.
+	Unreplaced doubts.Set
 	// Marked has the rows that are incomplete after the piece, and Written those that the piece has written.
 	Marked, Written doubts.Set
 }

@@ -65,7 +65,7 @@ type topic struct {
 	outputs  []*output // by rowid.Label.Branch
 	surveyed bool      // its outputs have the obstacles that earlier rows cause
 
-	kept, marked, written doubts.Builder // see [Findings]
+	kept, unreplaced, marked, written doubts.Builder // see [Findings]
 
 	// See accepted.go.
 	bundles      map[origin]windows.Spans
@@ -144,7 +144,7 @@ func (r *repair) addOutput(q *sql.Query) {
 	if at < 0 {
 		at = len(r.topics)
 		t := &topic{name: q.Into, number: at}
-		t.kept.Grid, t.marked.Grid, t.written.Grid = t, t, t
+		t.kept.Grid, t.unreplaced.Grid, t.marked.Grid, t.written.Grid = t, t, t, t
 		r.topics = append(r.topics, t)
 	}
 
