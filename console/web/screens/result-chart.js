@@ -226,12 +226,18 @@ export function resultChart({ signal, zoom }) {
     );
   }
 
-  /** The column of an open window is hollow. @param {Picture} p @param {Line} line */
+  /** The column of an open window has a dashed outline. @param {Picture} p @param {Line} line */
   function columnsDrawing(p, line) {
     const open = columnsOf(p, line, true);
+    // In a comparison, a hollow column would look like the pale one of the earlier period.
+    /** @type {Record<string, string>} */
+    const openStyle = p.compared
+      ? { '--colour': 'var(--ink)', fill: line.colour }
+      : { '--colour': line.colour };
+
     return [
       s('path', { class: 'column', style: { fill: line.colour }, d: columnsOf(p, line, false) }),
-      open && s('path', { class: 'so-far', style: { '--colour': line.colour }, d: open }),
+      open && s('path', { class: 'so-far', style: openStyle, d: open }),
     ];
   }
 

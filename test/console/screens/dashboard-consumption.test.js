@@ -130,6 +130,8 @@ test('monthly consumption is built by clicking, and a caretaker sees one buildin
   await eventually(async () => deepEqual(await december(tile(phone, title)), linden));
   match(await tile(phone, 'Heat consumption').locator('.single').textContent(), /^2,300 kWh/);
   ok((await tile(phone, title).boundingBox()).y < 664 / 4);
+  const box = tile(phone, title).locator('.scrolling');
+  equal(await box.evaluate((e) => e.scrollWidth - e.clientWidth), 0);
   deepEqual(phone.refused, []);
 
   await phone.emulateMedia({ media: 'print', colorScheme: 'dark' });
@@ -152,6 +154,31 @@ test('monthly consumption is built by clicking, and a caretaker sees one buildin
   await eventually(async () =>
     equal(await total(later), '3,600 kWh+25.0% Previous period: 2,880 kWh'),
   );
+});
+
+test('in a comparison, only the earlier column is pale, also while a period is open', async () => {
+  const fills = await inPage(async (load) => {
+    const { seriesChart } = await load('screens/dashboard-series.js');
+    const chart = seriesChart(new AbortController().signal, { zoom() {} });
+    document.body.append(chart.node);
+
+    const [from, to] = [Date.UTC(2026, 0), Date.UTC(2026, 0, 2)];
+    const result = {
+      times: [to],
+      bucketMs: to - from,
+      series: [{ name: 'Heat', values: [3], compared: [2] }],
+      compared: {},
+      soFar: { from },
+    };
+    chart.show({ kind: 'columns', compare: 'previous-year' }, result, { from, to });
+
+    for (let frame = 0; frame < 100 && !chart.node.querySelector('.so-far'); frame++)
+      await new Promise(requestAnimationFrame);
+    return ['.column', '.so-far'].map((part) => chart.node.querySelector(part).style.fill);
+  });
+
+  match(fills[0], /^color-mix/);
+  equal(fills[1], 'var(--series-1)');
 });
 
 test('a filter on a tenant keeps the step to that tenant’s first reading', async (t) => {
