@@ -162,7 +162,7 @@ export function telemetry(ctx, arrived) {
     const last = ctx.lastMessage();
     const words = range.name
       ? `No telemetry in this time range${skippedFiles() ? ' could be read' : ''}.`
-      : 'No recent telemetry from this device was found in the log.';
+      : 'This device has sent no telemetry recently.';
     if (!last && hasHistory && !range.name)
       return [`${words} `, h('button', { type: 'button', click: showAll }, 'Show older readings')];
     if (!last) return words;

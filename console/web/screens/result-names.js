@@ -16,5 +16,11 @@ export function inWords(name) {
   return [words[0].toUpperCase() + words.slice(1), ...rest].join(' ');
 }
 
+/** Returns a name in words for the middle of a sentence. @param {string} name */
+export function inSentence(name) {
+  const words = inWords(name);
+  return words === name ? name : words[0].toLowerCase() + words.slice(1);
+}
+
 /** Returns the heading of a column. @param {string} name @param {import('./shared-types.js').Description} [field] */
 export const headingOf = (name, field = {}) => caption(field, inWords(name));

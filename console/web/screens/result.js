@@ -17,7 +17,7 @@ import { NONE, choiceOf, fixed, isLive, rangeOf, statistics } from './result-cho
 import { columnControls, rangeControls, rangeForm, versionsControl } from './result-controls.js';
 import { csvDownload, exportOf } from './result-download.js';
 import { groupList, groupName, palette } from './result-groups.js';
-import { inWords } from './result-names.js';
+import { inSentence, inWords } from './result-names.js';
 import { MOST_COLUMNS, columnsOf, resultTable } from './result-table.js';
 import { topicFacts } from './result-topic.js';
 import { addToDashboard } from './shared-dashboard.js';
@@ -462,8 +462,8 @@ export async function open(page, place, signal) {
 /** @param {Choice} choice */
 function titleOf({ value, statistic, by }) {
   return (
-    (value === NONE ? 'Number of rows' : `${statistics[statistic]} of ${value}`) +
-    (by === NONE ? '' : ` by ${by === 'deviceId' ? 'device' : by}`)
+    (value === NONE ? 'Number of rows' : `${statistics[statistic]} of ${inSentence(value)}`) +
+    (by === NONE ? '' : ` by ${inSentence(by)}`)
   );
 }
 
