@@ -145,7 +145,11 @@ func TestARowOfAnotherShapeStaysIfASuccessorLacksInput(t *testing.T) {
 	for id, want := range map[string]string{"": "+48 ~0 -2 =0, kept 50 in 1..24", "b": "+72 ~0 -3 =0, kept 25 in 1..24 b"} {
 		r := started(t, sums(byDay), hourly(48, "a", "b"))
 		r.Losses[history.Devices] = []history.Loss{lost(-99, 3, id)}
-		r.expect(sums(byHour), requested(1, 48), want)
+		found := r.expect(sums(byHour), requested(1, 48), want).Tables["output"]
+
+		if got := found.Unreplaced.Span(); got != hours(1, 24).Ends {
+			t.Errorf("the unreplaced windows are %v, want those of the first day", got)
+		}
 	}
 }
 
