@@ -96,6 +96,21 @@ func TestWithoutRepairOnlyUntouchedWindowsAreJudged(t *testing.T) {
 	expect("after the reader's repair", true, true)
 }
 
+func TestWithoutRepairARequestMustComeBeforeTheInputExpires(t *testing.T) {
+	for early, want := range map[float64]bool{2: true, -2: false} {
+		h := newHub(0)
+		send(h, "a", 1.5, 30.5, 1)
+
+		at := hour(h.Retention.Hours() - early) // when the first row of hourly expires
+		h.Repair(Hourly, Span{hour(0), hour(41)}, false, hour(41))
+		h.Repair(Daily, Span{hour(0), at}, false, at)
+
+		if got := h.PastOf(Daily, Key{"a", WindowOf(hour(24), Day)}).IsJudged(at, at); got != want {
+			t.Errorf("after a request %g hours before the expiry, the day is judged: %t", early, got)
+		}
+	}
+}
+
 func TestAPunctualReadingSeesTheTwinOfItsArrival(t *testing.T) {
 	const second = 1.0 / 3600
 

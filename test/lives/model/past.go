@@ -90,8 +90,19 @@ func (p Past) isPromised() bool {
 	// And only a request makes a window right again once anything but a loss has touched it.
 	return !slices.ContainsFunc(p.Events(), func(e Event) bool {
 		isTouch := !slices.Contains([]Kind{Repaired, Remedied, Accepted, Reread, Restored, Resumed, InputLost}, e.Kind)
-		return isTouch && !p.IsRepairedAfter(e)
+		return isTouch && (!p.IsRepairedAfter(e) || p.hadExpiredAtRepairOf(e))
 	})
+}
+
+// hadExpiredAtRepairOf reports whether the request that was to bring an event to the row came too late. It then keeps
+// the row as it is.
+func (p Past) hadExpiredAtRepairOf(e Event) bool {
+	if writer, hasWriter := p.Writer(); hasWriter && e.Table != p.Pipeline.Name {
+		e, _ = writer.repairAfter(e)
+	}
+
+	request, _ := p.repairAfter(e)
+	return p.HadExpiredAt(request.At)
 }
 
 // Events returns the events that concern the window, in the row's table or in the table that the pipeline
