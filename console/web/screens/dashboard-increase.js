@@ -96,7 +96,8 @@ function periodSteps(form, { all }, name) {
 
   // The step over a gap includes consumption from before the period, so a long gap marks the period.
   const unitsBefore = `(DATEDIFF(second, MIN(gapFrom), MIN(System.Timestamp())) / ${seconds}.0 - 1)`;
-  const isLong = `${unitsBefore} * (COUNT(step) + 1) >= 2 * COUNT(*)`;
+  // That is about two usual intervals. Months differ in length, so a missed February gives a bit less.
+  const isLong = `${unitsBefore} * (COUNT(step) + 1) >= 1.75 * COUNT(*)`;
   // A gap that has not marked the earlier month or year as stopped does not mark the later one either.
   const hasManyDays = period === 'month' || period === 'year';
   const resumed = hasManyDays ? `(${isLong} AND ${unitsBefore} > ${STOP_DAYS})` : isLong;

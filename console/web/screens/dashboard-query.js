@@ -5,6 +5,7 @@ import { quoted, sqlQuoted } from '../base/format.js';
 import { MISSING, meterStep } from './dashboard-increase.js';
 import { isOverTime } from './dashboard-values.js';
 import { label, write } from './devices-fields.js';
+import { capital } from './shared-alarms.js';
 import { caption, describe } from './shared-types.js';
 
 /** @typedef {import('../api').DashboardPanel} Panel */
@@ -161,7 +162,7 @@ const descriptionOf = ({ described = {} }, path) =>
   Object.hasOwn(described, label(path)) ? described[label(path)] : {};
 
 /** Returns the label of a field, or else its name. @param {Form} form @param {Path} path */
-export const fieldLabel = (form, path) => descriptionOf(form, path).label ?? fieldName(path);
+const fieldLabel = (form, path) => descriptionOf(form, path).label ?? fieldName(path);
 
 /** Returns the unit of the number that a form computes, or ''. @param {Form} form */
 export const unitOf = (form, field = form.field) =>
@@ -347,8 +348,7 @@ export function titleOf(kind, form) {
   const { aggregate, field, period, source } = form;
   if (kind === 'alarms') return 'Active alarms';
   if (kind === 'map') return 'Map';
-  if (kind === 'states')
-    return fieldLabel(form, form.state ?? []).replace(/^./, (c) => c.toUpperCase()) || 'States';
+  if (kind === 'states') return capital(fieldLabel(form, form.state ?? [])) || 'States';
   if (aggregate === 'none')
     return source === 'latest' ? 'Latest values' : `Newest ${rowsName(form)}`;
 
@@ -356,7 +356,7 @@ export function titleOf(kind, form) {
   const value =
     {
       count: `Number of ${rowsName(form)}`,
-      increase: `${name.replace(/^./, (c) => c.toUpperCase())} consumption`,
+      increase: `${capital(name)} consumption`,
       last: `Last ${name}`,
       sum: `Total ${name}`,
     }[aggregate] ?? `${aggregates[aggregate]} ${name}`;

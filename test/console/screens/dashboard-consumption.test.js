@@ -181,6 +181,15 @@ test('in a comparison, only the earlier column is pale, also while a period is o
   equal(fills[1], 'var(--series-1)');
 });
 
+test('a title has the names of columns in words', async () => {
+  const texts = await inPage(async (load) => {
+    const { inSentence } = await load('screens/result-names.js');
+    return ['deviceId', 'avgTemperature', 'CO2'].map(inSentence);
+  });
+
+  deepEqual(texts, ['device', 'avg temperature', 'CO2']);
+});
+
 test('a filter on a tenant keeps the step to that tenant’s first reading', async (t) => {
   const hub = await estate(t);
   const panel = await inPage(async (load) => {
@@ -431,6 +440,21 @@ test('a short gap marks both of its months, or neither', async (t) => {
   const marks = async (id) => (await months(id)).slice(0, 2).map((row) => row.endsWith('!'));
   deepEqual(await marks('both'), [true, true]);
   deepEqual(await marks('neither'), [false, false]);
+});
+
+test('the month after a missed monthly reading is marked, however long the months are', async (t) => {
+  const hub = await own(t);
+  await hub.call('PUT', 'devices/m', {});
+  const readings = [-2, -1, 0, 1, 3, 4, 5, 6, 8, 9].map((month) => ({
+    deviceId: 'm',
+    time: midnight(month),
+    body: { energy: 1000 + 100 * month },
+  }));
+  await hub.call('POST', 'history/import', { name: 'm.csv', readings });
+
+  const rows = await consumption(hub, monthly, midnight(0), midnight(9));
+  const withValues = rows.filter((row) => /^\d/.test(row));
+  deepEqual(withValues, ['100.0', '200.0 !', '100.0', '100.0', '100.0', '200.0 !', '100.0']);
 });
 
 test('a meter that stops early in a month is judged by its earlier readings', async (t) => {
