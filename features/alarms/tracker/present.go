@@ -47,7 +47,8 @@ func (e *entry) hasNewerValues(o *Observation) bool {
 		return false
 	}
 	if e.present == nil {
-		return o.Measured < e.since-windows.Minute // since is by the hub's clock, which may differ from the device's
+		// The raising values can be as old as the rule's timer, and the hub's clock may differ from the device's.
+		return o.Measured < e.since-e.rule.holdFor-windows.Minute
 	}
 	return o.Measured < e.present.start-e.rule.presentSlack()
 }
