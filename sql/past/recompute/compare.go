@@ -116,7 +116,9 @@ func (r *repair) compare(p *pair) error {
 	if !p.exists() && p.computed == nil {
 		return nil
 	}
-	if r.piece.Open && p.written != nil { // the window has just closed, and its stored row wins
+
+	isStored := p.written != nil && !p.written.label.Withdrawn
+	if r.piece.Open && isStored { // the window has just closed, and its stored row wins
 		return nil
 	}
 
