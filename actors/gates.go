@@ -35,6 +35,7 @@ const (
 	// LevelSnapshots follows the levels of four features.
 	LevelSnapshots   = BaseLevel + 5
 	LevelCorrections = LevelSnapshots + 1
+	LevelChanges     = LevelCorrections + 1
 )
 
 // levelOf returns the level of a member's build.
@@ -150,6 +151,12 @@ func gates(added []Gate) []gate {
 		closed:  "readings cannot be corrected, and tags have no periods",
 		opened:  "readings can now be corrected, and tags have periods",
 		tooOld:  "this hub's twins and readings, and cannot take over partitions",
+	}, {
+		feature: "durable erasures and imports, and the topics of shared logins", level: LevelChanges,
+		setting: settings.ChangesReady,
+		closed:  "readings cannot be erased or imported, and shared logins cannot be changed",
+		opened:  "readings can now be erased and imported, and shared logins can be changed",
+		tooOld:  "this hub's erasures and imports, and gives shared logins more topics than they have",
 	}}
 	for _, g := range added {
 		all = append(all, gate{

@@ -9,8 +9,8 @@ import (
 )
 
 func TestRulesWaitForEveryNodeThatMayRunAnEarlierBuild(t *testing.T) {
-	a := peers.Member{Process: "a-02", Node: "a", Formats: formats, Numbers: true, Sinks: true, Graphs: true, Provisions: true, Edge: true, Activity: true, Latest: true, Alarms: true, MQTT: true, Identity: true, Updates: true, Level: LevelCorrections}
-	b := peers.Member{Process: "node-b-02", Node: "node-b", Formats: formats, Numbers: true, Sinks: true, Graphs: true, Provisions: true, Edge: true, Activity: true, Latest: true, Alarms: true, MQTT: true, Identity: true, Updates: true, Level: LevelCorrections}
+	a := peers.Member{Process: "a-02", Node: "a", Formats: formats, Numbers: true, Sinks: true, Graphs: true, Provisions: true, Edge: true, Activity: true, Latest: true, Alarms: true, MQTT: true, Identity: true, Updates: true, Level: LevelChanges}
+	b := peers.Member{Process: "node-b-02", Node: "node-b", Formats: formats, Numbers: true, Sinks: true, Graphs: true, Provisions: true, Edge: true, Activity: true, Latest: true, Alarms: true, MQTT: true, Identity: true, Updates: true, Level: LevelChanges}
 	unprotected := b
 	unprotected.Level = 0
 	alarmless := b
@@ -55,8 +55,8 @@ func TestAFeaturesGateWaitsForItsLevel(t *testing.T) {
 	if levelOf(m) != levelLeases-1 {
 		t.Errorf("a build with all flags and no number has the level %d", levelOf(m))
 	}
-	u := upgrade{added: []Gate{{Level: LevelCorrections + 1, What: "notes"}}}
-	for level, want := range map[int]int{0: 1, LevelCorrections: 1, LevelCorrections + 1: 0, LevelCorrections + 2: 0} {
+	u := upgrade{added: []Gate{{Level: LevelChanges + 1, What: "notes"}}}
+	for level, want := range map[int]int{0: 1, LevelChanges: 1, LevelChanges + 1: 0, LevelChanges + 2: 0} {
 		m.Level = level
 		if got := u.awaited(&fleetView{members: []peers.Member{m}}, time.Time{}); len(got) != want {
 			t.Errorf("with a node of the level %d, the gate waits for %v", level, got)

@@ -46,6 +46,9 @@ const (
 	// CorrectionsReady allows corrected readings, the periods of tags, the type's name in readings, and repairs with
 	// reference data. An earlier build cannot read such twins and readings, and would show voided readings.
 	CorrectionsReady = "corrections-ready"
+	// ChangesReady allows erasures and imports that are stored before they act, and shared logins that have only the
+	// topics of their rules.
+	ChangesReady = "changes-ready"
 )
 
 const levelReady = "level-ready/"
@@ -56,7 +59,7 @@ func LevelReady(level int) string { return levelReady + strconv.Itoa(level) }
 func gateKeys() []string {
 	return []string{
 		EventNumbers, SinksReady, GraphsReady, EdgeReady, UpdatesReady, ActivityReady, LatestReady, AlarmsReady, MQTTReady,
-		IdentityReady, ProtectionsReady, SnapshotsReady, CorrectionsReady,
+		IdentityReady, ProtectionsReady, SnapshotsReady, CorrectionsReady, ChangesReady,
 	}
 }
 
