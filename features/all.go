@@ -66,6 +66,7 @@ func All(o Options) []hub.Feature {
 		rules   alarms.Exports
 		repairs repair.Exports
 		past    history.Exports
+		saved   backups.Exports
 	)
 	commits := commitgate.New()
 
@@ -88,7 +89,7 @@ func All(o Options) []hub.Feature {
 		alarms.Feature(&rules, alarms.Needs{SinkProblems: outputs.SinkProblems, RuleWarnings: types.RuleWarnings, Units: types.Units}, o.Alarms),
 		postgres.Feature(),
 		repair.Feature(&repairs, repair.Needs{Types: types.Stored, Corrections: past.Corrections}, o.Repairs),
-		backups.Feature(backups.Needs{Commits: commits, History: &past, Pace: o.Backup}),
+		backups.Feature(&saved, backups.Needs{Commits: commits, History: &past, Pace: o.Backup}),
 		problems.Feature(),
 	}
 }

@@ -1,6 +1,7 @@
 // Package backups makes exact backups of a running node with the embedded log, on request and on a schedule.
 //
 //	feature.go    how the feature plugs into a node
+//	exports.go    how other features take files from backups
 //	moment.go     which files make up the hub at one moment
 //	folders.go    how the files of a folder are listed
 //	take.go       one backup, from the location's checks to the list of files

@@ -44,13 +44,15 @@ type service struct {
 }
 
 // Feature returns the feature that makes exact backups.
-func Feature(needs Needs) hub.Feature {
+func Feature(exports *Exports, needs Needs) hub.Feature {
 	return hub.Feature{Name: "backups", Open: func(p *hub.Parts) (*hub.Hooks, error) {
 		if err := os.RemoveAll(p.Data.Join(scratchDir)); err != nil {
 			return nil, fmt.Errorf("cannot remove the temporary files of backups: %w", err)
 		}
 
 		s := &service{Needs: needs, p: p, started: p.Clock.Now(), turn: make(chan struct{}, 1), record: loadRecord(p.Data)}
+		exports.service = s
+
 		hooks := &hub.Hooks{AdminRoutes: s.routes, Health: s.components}
 		if s.isScheduled() {
 			hooks.Run = s.run

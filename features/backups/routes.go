@@ -99,6 +99,13 @@ func (s *service) refusal(location string) string {
 		return off + "; to save its devices and settings, run gemello backup FILE"
 	case off != "":
 		return "the node makes no backups, because " + off
+	}
+	return locationRefusal(location)
+}
+
+// locationRefusal returns why the node cannot use a location, or "".
+func locationRefusal(location string) string {
+	switch {
 	case location == "":
 		return "the node has no backup.location; give the location of the backup"
 	case config.IsBucket(location) && !config.IsPlainS3(location):

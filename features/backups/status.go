@@ -96,6 +96,17 @@ func (s *service) lastAtLocation() time.Time {
 	return last.Created
 }
 
+// lastLocation returns the location of the last good backup, or "".
+func (s *service) lastLocation() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	if s.record.Last == nil {
+		return ""
+	}
+	return s.record.Last.Location
+}
+
 func (s *service) status() backupapi.Status {
 	st := backupapi.Status{Off: s.whyOff(), Rehearsal: s.p.Rehearsal, Running: len(s.turn) > 0}
 	now := s.p.Clock.Now()

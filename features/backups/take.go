@@ -1,6 +1,7 @@
 package backups
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -94,11 +95,7 @@ func (t *taking) open() (err error) {
 	}
 
 	if config.IsBucket(where) {
-		s3 := t.request.S3
-		if s3 == nil {
-			s3 = &cfg.Backup.S3
-		}
-		t.location.Files, err = s3.Bucket(where, t.p.Data.Join(scratchDir), destination.Disk{KeepFree: t.ownFloor, For: "a backup"}, t.p.Network)
+		t.location.Files, err = t.bucket(where, t.request.S3, destination.Disk{KeepFree: t.ownFloor, For: "a backup"})
 		return err
 	}
 
@@ -113,6 +110,11 @@ func (t *taking) open() (err error) {
 		CheckShared: func(context.Context) error { return checkExists(where) },
 	})
 	return nil
+}
+
+// bucket returns the bucket at a location. If s3 is nil, the node's backup.s3 keys say how to reach it.
+func (s *service) bucket(location string, s3 *config.BackupS3, limits destination.Disk) (*destination.Bucket, error) {
+	return cmp.Or(s3, &s.p.Config.Backup.S3).Bucket(location, s.p.Data.Join(scratchDir), limits, s.p.Network)
 }
 
 // checkFolder refuses a folder that is missing, or whose backups would contain themselves.

@@ -3,10 +3,12 @@ package history
 import (
 	"context"
 	"fmt"
+	"io"
 	"time"
 
 	"github.com/gemello/gemello/features/history/corrections"
 	"github.com/gemello/gemello/features/history/manifest"
+	"github.com/gemello/gemello/features/history/rowfile"
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/persistence/backupstore"
 	"github.com/gemello/gemello/persistence/destination"
@@ -100,10 +102,26 @@ func (k *keeper) appendFiles(files []backupstore.Source, m *manifest.Manifest) (
 
 		// The history reports a lost file by itself, also after a restore. That must not end all backups.
 		file.MayVanish = true
+		file.Check = checkOf(&m.Files[i])
 		files = append(files, file)
 	}
 
 	// The next commits remove the manifest's own file.
 	encoded, err := manifest.Encode(m)
 	return append(files, backupstore.FromMemory(datadir.HistoryDir+"/"+folder+m.Name(), encoded)), err
+}
+
+// checkOf returns [backupstore.Source.Check] for a file of a manifest.
+func checkOf(f *manifest.File) func(io.ReaderAt, int64) error {
+	return func(content io.ReaderAt, size int64) error {
+		if size != f.Bytes {
+			return fmt.Errorf("the file has %d bytes instead of %d", size, f.Bytes)
+		}
+
+		file, err := rowfile.Open(f.Name, content, f.Summary)
+		if err != nil {
+			return err
+		}
+		return file.Verify(context.Background()) // the caller ends the check by failing a read
+	}
 }

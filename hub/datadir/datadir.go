@@ -32,6 +32,10 @@ const (
 	PkiDir     = "pki"
 	// HistoryDir is the default location of the history.
 	HistoryDir = "history"
+	// RestoredCopyFile, in HistoryDir, marks a history that an exact backup has put there. It has the text
+	// RestoredExactly if the user has chosen the backup with --at, and is empty otherwise.
+	RestoredCopyFile = ".restored"
+	RestoredExactly  = "exact\n"
 	// RestoringFile is the first file that a restore writes, and is deleted when the restore is complete.
 	RestoringFile = "restoring"
 	// RehearsalFile marks a directory that gemello restore --rehearse has filled.

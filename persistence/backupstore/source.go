@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"io"
+	"sync/atomic"
 	"time"
 
 	"github.com/gemello/gemello/persistence/destination"
@@ -17,6 +18,8 @@ type Source struct {
 	Modified time.Time
 	// Open returns the content, which must not change while the file is open.
 	Open func(context.Context) (destination.File, error)
+	// Check compares the content, which has the given size, with the checksums that the file has itself. It may be nil.
+	Check func(io.ReaderAt, int64) error
 
 	// Secret files are sealed. They must be small.
 	Secret bool
@@ -43,6 +46,36 @@ func FromMemory(name string, content []byte) Source {
 type memoryFile struct{ *bytes.Reader }
 
 func (memoryFile) Close() error { return nil }
+
+// findDamage returns what a check, which may be nil, finds wrong with a file. A read that fails is no sign of damage,
+// and is returned as err.
+func findDamage(f destination.File, check func(io.ReaderAt, int64) error) (damage, err error) {
+	if check == nil {
+		return nil, nil
+	}
+
+	watched := &watchedFile{File: f}
+	damage = check(watched, f.Size())
+	if failure := watched.failure.Load(); failure != nil {
+		return nil, *failure
+	}
+	return damage, nil
+}
+
+// watchedFile remembers a read that has failed.
+type watchedFile struct {
+	destination.File
+	failure atomic.Pointer[error]
+}
+
+func (f *watchedFile) ReadAt(p []byte, offset int64) (int, error) {
+	n, err := f.File.ReadAt(p, offset)
+	isWithin := offset >= 0 && offset <= f.Size()-int64(len(p))
+	if n < len(p) && isWithin {
+		f.failure.Store(&err)
+	}
+	return n, err
+}
 
 // copyBytes is the most that one read takes. In a bucket, each read is a request.
 const copyBytes = 4 << 20

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -171,6 +172,9 @@ func (r *exactRestore) fill(ctx context.Context, target *RestoreTarget) error {
 	if err := wholefile.Write(filepath.Join(r.dir, datadir.HubKeyFile), r.key, 0o600); err != nil {
 		return err
 	}
+	if err := r.markChosenHistory(); err != nil {
+		return err
+	}
 	if r.rehearse {
 		text := "This hub rehearses a restore. Its sinks, webhooks, bridges and backups are off.\n"
 		if err := wholefile.Write(filepath.Join(r.dir, datadir.RehearsalFile), []byte(text), 0o600); err != nil {
@@ -190,6 +194,17 @@ func (r *exactRestore) fill(ctx context.Context, target *RestoreTarget) error {
 		return fmt.Errorf("restore: %w", err)
 	}
 	return target.complete()
+}
+
+// markChosenHistory tells the node that --at asks for the history of this backup, even if a newer one has survived.
+func (r *exactRestore) markChosenHistory() error {
+	marker := filepath.Join(r.dir, datadir.HistoryDir, datadir.RestoredCopyFile)
+	_, err := os.Stat(marker)
+	hadNoHistory := errors.Is(err, fs.ErrNotExist)
+	if r.at == "" || hadNoHistory {
+		return nil
+	}
+	return wholefile.Write(marker, []byte(datadir.RestoredExactly), 0o600)
 }
 
 // undo empties a directory that was empty before the restore, or removes it if it did not exist.

@@ -1,0 +1,106 @@
+package backupstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+)
+
+// ErrNoCopy means that no backup has an intact copy of a file.
+var ErrNoCopy = errors.New("no backup has an intact copy of the file")
+
+// Finder takes single files from the backups of a location. One goroutine uses it at a time.
+type Finder struct {
+	reader Reader
+	copies map[string][]storedCopy // the different contents of each file, the newest first
+}
+
+// storedCopy is a file, and the number of the newest backup that has it.
+type storedCopy struct {
+	File
+	backup int64
+}
+
+// NewFinder reads the lists that are signed with a hub key, and skips all others. The finder owns the location, and
+// the caller must close the finder if there is no error.
+func NewFinder(ctx context.Context, l Location, hubKey []byte) (*Finder, error) {
+	f := &Finder{reader: Reader{Location: l, Progress: io.Discard}, copies: map[string][]storedCopy{}}
+	if err := f.index(ctx, hubKey); err != nil {
+		f.Close()
+		return nil, err
+	}
+	return f, nil
+}
+
+func (f *Finder) index(ctx context.Context, hubKey []byte) error {
+	all, err := f.reader.List(ctx)
+	if err != nil {
+		return err
+	}
+
+	for _, s := range slices.Backward(all) {
+		if s.Problem != "" {
+			continue
+		}
+		b, err := f.reader.Load(ctx, s)
+		if err != nil {
+			return err
+		}
+		if b.CheckKey(hubKey) != nil {
+			continue
+		}
+
+		for _, file := range b.Files {
+			isKnown := slices.ContainsFunc(f.copies[file.Name], func(c storedCopy) bool { return c.Sum == file.Sum })
+			if !isKnown && !file.Sealed {
+				f.copies[file.Name] = append(f.copies[file.Name], storedCopy{file, b.Number})
+			}
+		}
+	}
+
+	if len(f.copies) == 0 {
+		return fmt.Errorf("%s has no backup of this hub; give the location that gemello backup --to or backup.location names", f.reader.Files.Locate(""))
+	}
+	return nil
+}
+
+// Copy writes the newest intact copy of a file of the data directory, and returns the number of its backup. A copy is
+// intact if it matches its list and passes check, which is like [Source.Check]. If no copy is, Copy writes nothing, and
+// the error wraps [ErrNoCopy]. After any other error, the caller must discard what w has got.
+func (f *Finder) Copy(ctx context.Context, name string, check func(io.ReaderAt, int64) error, w io.Writer) (backup int64, err error) {
+	for _, c := range f.copies[name] {
+		switch err := f.examine(ctx, &c.File, check); {
+		case errors.Is(err, ErrDamaged):
+		case err != nil:
+			return 0, err
+		default:
+			return c.backup, f.reader.read(ctx, &c.File, w)
+		}
+	}
+	return 0, fmt.Errorf("no backup in %s has an intact copy of %s%.0w", f.reader.Files.Locate(""), name, ErrNoCopy)
+}
+
+// examine returns an error that wraps [ErrDamaged] unless the object of a file is intact. The list alone cannot tell,
+// because earlier releases have copied files without checking them.
+func (f *Finder) examine(ctx context.Context, file *File, check func(io.ReaderAt, int64) error) error {
+	if err := f.reader.read(ctx, file, io.Discard); err != nil {
+		return err
+	}
+
+	object, err := f.reader.Files.Open(ctx, file.object())
+	if err != nil {
+		return err
+	}
+	defer object.Close()
+
+	damage, err := findDamage(object, check)
+	if damage != nil {
+		return fmt.Errorf("%w: %w", ErrDamaged, damage)
+	}
+	return err
+}
+
+// Close closes the location.
+func (f *Finder) Close() { f.reader.Files.Close() }
