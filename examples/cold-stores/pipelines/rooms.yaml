@@ -6,6 +6,7 @@ query: |
          COUNT(temperature) AS readings, MAX(temperature) AS warmest,
          TIME_WHEN(temperature > 6) AS secondsWarm
   INTO rooms
-  FROM devices TIMESTAMP BY $time DEDUPLICATE BY deviceId, $time WITHIN Duration(hour, 1)
+  FROM devices TIMESTAMP BY $time
+       DEDUPLICATE BY deviceId, $time, temperature WITHIN Duration(hour, 1)
   WHERE $tags.kind = 'probe'
   GROUP BY deviceId, $tags.site, TumblingWindow(hour, 1) HOLD Duration(minute, 30)

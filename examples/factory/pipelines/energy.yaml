@@ -4,6 +4,6 @@ repair: 7d
 query: |
   SELECT deviceId, $tags.line AS line, System.Timestamp() AS windowEnd, ROUND(SUM(kWh), 3) AS kWh
   INTO energy
-  FROM devices TIMESTAMP BY $time DEDUPLICATE BY deviceId, $time WITHIN Duration(hour, 1)
+  FROM devices TIMESTAMP BY $time DEDUPLICATE BY deviceId, $time, kWh WITHIN Duration(hour, 1)
   WHERE kWh IS NOT NULL
   GROUP BY deviceId, $tags.line, TumblingWindow(hour, 1)

@@ -5,5 +5,5 @@ query: |
   SELECT deviceId, System.WindowStart() AS day, SUM(liters) AS liters
   INTO daily
   FROM devices TIMESTAMP BY $time
-  DEDUPLICATE BY deviceId, $time WITHIN Duration(day, 1)
+  DEDUPLICATE BY deviceId, $time, liters WITHIN Duration(day, 1)
   GROUP BY deviceId, TumblingWindow(day, 1)

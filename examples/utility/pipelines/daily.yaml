@@ -7,7 +7,7 @@ query: |
          COUNT(energy) AS readings, INCREASE(energy, 500) AS kWh
   INTO daily
   FROM devices TIMESTAMP BY $time
-       DEDUPLICATE BY deviceId, $time WITHIN Duration(hour, 1)
+       DEDUPLICATE BY deviceId, $time, energy WITHIN Duration(hour, 1)
   GROUP BY deviceId, TumblingWindow(day, 1, 'Europe/Brussels')
   HAVING COUNT(*) > 0
   HOLD Duration(day, 7)
