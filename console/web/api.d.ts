@@ -1172,7 +1172,7 @@ export interface components {
             /** @description The default is the name. */
             title?: string;
             description?: string;
-            /** @description Which limited users get the dashboard: only `everyone`, only `unlimited` for none, or up to 50 conditions of device groups. Without it, every user gets the dashboard. Limited users do not get this member. */
+            /** @description Which limited users get the dashboard: only `everyone`, only `unlimited` for none, or up to 50 conditions of device groups. Without it, no limited user gets the dashboard. Limited users do not get this member. */
             audience?: string[];
             /** @description The IANA name of the zone in which days, weeks and months begin, such as `Europe/Rome`. The default is UTC. */
             timeZone?: string;

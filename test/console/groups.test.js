@@ -36,6 +36,7 @@ test('an admin limits a user to a group, whose console shows only that group', a
     await send(id, { load: 5 });
   }
   await call('PUT', 'dashboards/grouped', {
+    audience: ['everyone'],
     panels: [
       { kind: 'table', sql: 'SELECT deviceId, COUNT(*) AS n FROM devices GROUP BY deviceId' },
       { kind: 'table', sql: "SELECT * FROM devices WHERE deviceId = 'elsewhere-1'" },

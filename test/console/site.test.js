@@ -22,7 +22,11 @@ test('a limited operator names a device, handles its alarm, and chooses a start 
     await hub.call('PATCH', `twins/${id}`, { tags });
   }
   await hub.call('PUT', 'alarm-rules/hot', { when: 'oil > 90', severity: 'critical' });
-  await hub.call('PUT', 'dashboards/milan', { title: 'Milan', panels: [{ kind: 'alarms' }] });
+  await hub.call('PUT', 'dashboards/milan', {
+    title: 'Milan',
+    audience: ['everyone'],
+    panels: [{ kind: 'alarms' }],
+  });
   const user = { name: 'mia', role: 'operator', devices: "tags.site = 'milan'" };
   const { secret } = await hub.call('POST', 'users', user);
   const page = await visitAs(secret, '', { from: hub.home, width: 390, height: 700 });

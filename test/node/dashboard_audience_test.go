@@ -23,9 +23,8 @@ func TestATimelineHidesThePastOfADeletedNamesakeFromItsAudience(t *testing.T) {
 		return strings.Contains(answer, `"deviceId":"b"`)
 	})
 	const panels = `"panels":[{"kind":"states","sql":"SELECT EventEnqueuedUtcTime, deviceId, door FROM devices"}]}`
-	if answer := r.Must("PUT", "/dashboards/plant", `{`+panels); !strings.Contains(answer, "limited users") {
-		t.Errorf("a dashboard without an audience gives %s", answer)
-	}
+	r.Must("PUT", "/dashboards/plant", `{`+panels)
+	r.wantRefusal(r.secret, "GET", "/dashboards/plant", "", 404, "does not exist")
 	hubtest.Eventually(t, "the gate of audiences", func() bool {
 		status, _ := r.Admin("PUT", "/dashboards/plant", `{"audience":["tags.site = 'milan'"],`+panels)
 		return status == 200

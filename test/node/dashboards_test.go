@@ -13,6 +13,7 @@ import (
 )
 
 const dashboardFile = `
+audience: everyone
 variables: [{name: device, devices: SELECT deviceId FROM devices}]
 panels:
   - {kind: number, sql: 'SELECT SUM(n) AS total FROM devices WHERE deviceId = @device'}

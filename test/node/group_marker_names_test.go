@@ -117,7 +117,7 @@ func (r *markerRig) useNamesOutside() {
 	r.Must("PUT", "/pipelines/p", `{"query":"SELECT 'in-1' AS deviceId, note INTO [all-sites] FROM devices WHERE deviceId = 'pump'"}`)
 	r.applyReaders("all-sites", `{"topic":"all-sites","when":"note IS NOT NULL"}`)
 	r.Must("PUT", "/alarm-rules/noted", `{"when":"old = 1 AND note IS NOT NULL"}`)
-	r.Must("PUT", "/dashboards/replaced", `{"panels":[{"kind":"table","sql":"SELECT note AS `+marker+` FROM [all-sites]"}]}`)
+	r.Must("PUT", "/dashboards/replaced", `{"audience":["everyone"],"panels":[{"kind":"table","sql":"SELECT note AS `+marker+` FROM [all-sites]"}]}`)
 	r.addDevice(reused, "rome", marker)
 	hubtest.Eventually(r.T, "the first rows of the pipelines", func() bool {
 		r.Message(reused, fmt.Sprintf(`{"old":1,"note":%[1]q,"%[1]s_field":1}`, marker))
@@ -152,7 +152,7 @@ func (r *markerRig) useNamesInside() {
 	}
 	r.Must("PUT", "/pipelines/p", `{"query":"SELECT note INTO milan FROM devices WHERE deviceId = 'in-1'"}`)
 	r.applyReaders("milan", `{"when":"t > 30"}`)
-	r.Must("PUT", "/dashboards/replaced", `{"panels":[{"kind":"table","sql":"SELECT note FROM devices"}]}`)
+	r.Must("PUT", "/dashboards/replaced", `{"audience":["everyone"],"panels":[{"kind":"table","sql":"SELECT note FROM devices"}]}`)
 	for _, id := range []string{reused, reused + "-x509"} {
 		r.Device(id)
 		r.Must("PATCH", "/twins/"+id, `{"tags":{"site":"milan"}}`)

@@ -55,7 +55,7 @@ func newResultRig(t *testing.T) resultRig {
 		panels = append(panels, strings.ReplaceAll(`{"kind":"table","sql":"SELECT note, n, $state FROM TABLE ORDER BY t, note"},
 			{"kind":"number","sql":"SELECT SUM(n) AS n FROM TABLE"},{"kind":"columns","sql":"SELECT $start, SUM(n) AS n FROM TABLE GROUP BY $start"}`, "TABLE", "["+table.name+"]"))
 	}
-	r.Must("PUT", "/dashboards/totals", `{"range":"5d","variables":[{"name":"note","sql":"SELECT note FROM [by-device] GROUP BY note"}],
+	r.Must("PUT", "/dashboards/totals", `{"audience":["everyone"],"range":"5d","variables":[{"name":"note","sql":"SELECT note FROM [by-device] GROUP BY note"}],
 		"panels":[{"kind":"table","sql":"SELECT n FROM [by-kind] WHERE note = @note ORDER BY t"},`+strings.Join(panels, ",")+`]}`)
 	return r
 }

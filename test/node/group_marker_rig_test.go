@@ -29,7 +29,7 @@ const (
 	anyDevice = `IS_DEFINED(deviceId)`
 )
 
-const markerDashboard = `{"name":"plant","variables":[
+const markerDashboard = `{"name":"plant","audience":["everyone"],"variables":[
 	{"name":"device","devices":"SELECT deviceId FROM devices"},{"name":"note","sql":"SELECT note FROM devices GROUP BY note"}],
 	"panels":[{"kind":"number","sql":"SELECT COUNT(*) AS n FROM devices"},{"kind":"table","sql":"SELECT deviceId, note FROM devices ORDER BY deviceId"},
 	{"kind":"number","devices":"SELECT COUNT() AS n FROM devices"},{"kind":"table","devices":"SELECT deviceId, tags FROM devices"},

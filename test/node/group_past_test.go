@@ -82,7 +82,7 @@ func TestALimitedUserReadsOnlyThePastOfTheGroup(t *testing.T) {
 	r.want("GET", "/topics/gemello.device-log/records?last=1", "", `{"n":10}`)
 	r.wantRefusal(r.secret, "GET", "/topics/gemello.device-log/records?steps=2", "", 403, "whole hub")
 
-	r.Must("PUT", "/dashboards/plant", `{"variables":[{"name":"device","devices":"SELECT deviceId FROM devices"}],"panels":[
+	r.Must("PUT", "/dashboards/plant", `{"audience":["everyone"],"variables":[{"name":"device","devices":"SELECT deviceId FROM devices"}],"panels":[
 		{"kind":"number","sql":"SELECT SUM(n) AS total FROM devices WHERE deviceId = @device"},
 		{"kind":"number","devices":"SELECT COUNT() AS devices FROM devices"},
 		{"kind":"table","sql":"SELECT n FROM devices WHERE deviceId = 'secret-1'"}]}`)

@@ -64,7 +64,7 @@ func TestApplyingAnExportedDashboardChangesNothing(t *testing.T) {
 	want("[]", "list", "--json")
 }
 
-func TestApplyAndUploadWarnOfADashboardWithoutAnAudience(t *testing.T) {
+func TestApplyAndUploadWarnOfAGroupThatNoUserHas(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
@@ -72,9 +72,9 @@ func TestApplyAndUploadWarnOfADashboardWithoutAnAudience(t *testing.T) {
 	n := cmdtest.StartNode(t, t.TempDir())
 	n.Must(t, "user", "create", "mia", "--role", "viewer", "--devices", "tags.site = 'milan'")
 	const file = "name: site\npanels: [{kind: map, picture: plan, devices: 'SELECT deviceId, tags.plan FROM devices'}]\n"
-	for audience, warns := range map[string]bool{"": true, "audience: unlimited": false} {
+	for audience, warns := range map[string]bool{"": false, "audience: tags.site = 'rome'": true} {
 		for _, args := range [][]string{{"dashboard", "apply", "-"}, {"dashboard", "upload", "site", "plan", "../../../examples/demo/dashboards/fleet/italy.png"}} {
-			if code, _, stderr := n.Run(t, file+audience, args...); code != 0 || strings.Contains(stderr, "limited users") != warns {
+			if code, _, stderr := n.Run(t, file+audience, args...); code != 0 || strings.Contains(stderr, "which no user has") != warns {
 				t.Errorf("%v with %q: code %d, %s", args, audience, code, stderr)
 			}
 		}

@@ -17,13 +17,12 @@ export const newSettings = () => ({ timeZone: Intl.DateTimeFormat().resolvedOpti
 export function audienceForm({ audience = [], timeZone = '' }, groups, isNew) {
   const hasGroups = audience.some((entry) => entry !== 'everyone' && entry !== 'unlimited');
   const required = isNew && groups.length > 0;
-  // Without an audience, the dashboard would get a warning as soon as there is a limited user.
-  const preset = audience[0] ?? (isNew && !required ? 'everyone' : '');
+  const preset = audience[0] ?? (required ? '' : 'unlimited');
   const values = { audience: hasGroups ? 'groups' : preset, timeZone };
   const chosen = new Set(hasGroups ? audience : []);
   const offered = [...new Set([...chosen, ...groups])];
   const options = {
-    ...(!preset && { '': required ? 'Choose …' : 'Not set, so all users' }),
+    ...(!preset && { '': 'Choose …' }),
     unlimited: 'Only users without limits',
     ...(offered.length > 0 && { groups: 'Users without limits, and some groups' }),
     everyone: 'Everyone, including all limited users',
@@ -80,7 +79,7 @@ export function audienceForm({ audience = [], timeZone = '' }, groups, isNew) {
       const entries = values.audience === 'groups' ? [...chosen] : [values.audience];
       if (!entries.length) throw new Error('Choose at least one group for the audience.');
       return {
-        audience: values.audience ? entries : undefined,
+        audience: entries,
         timeZone: values.timeZone.trim() || undefined,
       };
     },

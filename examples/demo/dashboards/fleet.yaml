@@ -1,5 +1,6 @@
 title: Fleet
 description: Temperature and humidity at the demo's five sites.
+audience: everyone
 range: 5m
 variables:
   - name: site

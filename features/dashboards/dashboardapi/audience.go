@@ -6,20 +6,14 @@ import (
 
 	"github.com/gemello/gemello/features/dashboards/catalog"
 	"github.com/gemello/gemello/features/dashboards/definition"
-	"github.com/gemello/gemello/internal/users"
 )
 
 // audienceWarning is the code of [Options.Warnings] in a response's header.
 const audienceWarning = "audience"
 
-// Warnings returns why a stored dashboard may reach other users than its author expects. They name no user,
+// Warnings returns why a stored dashboard may not reach the users that its author expects. They name no user,
 // because operators get the warnings too, and may not list the users.
 func (o *Options) Warnings(e *catalog.Entry) (warnings []string) {
-	everybody := o.Users()
-	if e.Audience == nil && slices.ContainsFunc(everybody, func(u users.User) bool { return !u.May(users.ReadHub) && o.permitsAnyPanel(u, e) }) {
-		return []string{fmt.Sprintf("the dashboard %s has no audience, so limited users of any group can get its texts, queries and pictures; "+
-			"set its audience to %s, %s, or the conditions of some groups", e.Name, definition.Everyone, definition.Unlimited)}
-	}
 	groups := o.groups()
 	for _, condition := range e.Audience.Groups() {
 		if !slices.ContainsFunc(groups, func(other string) bool { return definition.SameGroup(condition, other) }) {
@@ -27,16 +21,6 @@ func (o *Options) Warnings(e *catalog.Entry) (warnings []string) {
 		}
 	}
 	return warnings
-}
-
-func (o *Options) permitsAnyPanel(user users.User, e *catalog.Entry) bool {
-	plan := e.Plan()
-	for i := range e.Panels {
-		if o.permitPanel(user, &e.Panels[i], &plan.Panels[i]) == nil {
-			return true
-		}
-	}
-	return false
 }
 
 // groups returns the conditions of the hub's limited users, sorted and each once.

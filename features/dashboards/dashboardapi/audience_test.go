@@ -49,7 +49,7 @@ func TestOnlyTheAudienceGetsADashboard(t *testing.T) {
 	b.create("site", floorPlan(""))
 	b.uploadPlan()
 	for members, want := range map[string]string{
-		``:                                   "mia rita lobby vic",
+		``:                                   "vic",
 		`"audience":["everyone"],`:           "mia rita lobby vic",
 		`"audience":["unlimited"],`:          "vic",
 		`"audience":["tags.site='rome'"],`:   "rita vic",
@@ -77,7 +77,7 @@ func TestOnlyTheAudienceGetsADashboard(t *testing.T) {
 	}
 }
 
-func TestStoringWarnsIfLimitedUsersWouldSeeADashboard(t *testing.T) {
+func TestStoringWarnsOfAGroupThatNoUserHas(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, time.Minute)
 	put := func(body string, texts ...string) {
@@ -85,18 +85,14 @@ func TestStoringWarnsIfLimitedUsersWouldSeeADashboard(t *testing.T) {
 		apitest.Expect(t, b.Call("PUT", "/api/v1/dashboards/site", body), 200, texts...)
 	}
 	b.create("site", floorPlan(""))
-	b.CreateUser("vic", users.Viewer)
-	b.CreateUser("lobby", users.Viewer, "other")
-	put(floorPlan(""), "!warnings")
 	b.viewerOf("mia", milan)
-	put(floorPlan(""), "limited users", "!mia")
-	if warnings := b.uploadPlan(); !strings.Contains(warnings, "limited users") {
-		t.Errorf("an upload has the warnings %q", warnings)
-	}
-	put(`{"panels":[{"kind":"table","sql":"SELECT a FROM closed"}]}`, "!warnings")
+	put(floorPlan(""), "!warnings")
 	put(floorPlan(`"audience":["everyone"],`), "!warnings")
 	put(floorPlan(`"audience":["tags.site='milan'"],`), "!warnings")
 	put(floorPlan(`"audience":["`+rome+`"],`), "which no user has")
+	if warnings := b.uploadPlan(); !strings.Contains(warnings, "which no user has") {
+		t.Errorf("an upload has the warnings %q", warnings)
+	}
 	apitest.Expect(t, b.Call("GET", "/api/v1/dashboards", ""), 200, `"groups":["`+milan+`"]`)
 }
 

@@ -18,7 +18,7 @@ func (b *bench) viewerOf(name, condition string) string {
 
 func TestOnlyUsersOfTheSameGroupShareResults(t *testing.T) {
 	b := newBench(t, time.Minute)
-	b.create("d", `{"variables":[{"name":"v","devices":"SELECT deviceId FROM devices"}],"panels":[
+	b.create("d", `{"audience":["everyone"],"variables":[{"name":"v","devices":"SELECT deviceId FROM devices"}],"panels":[
 		{"kind":"number","sql":"SELECT COUNT(*) AS n FROM devices WHERE deviceId = @v"}, {"kind":"table","devices":"SELECT deviceId FROM devices WHERE tags.a OR tags.b"}]}`)
 	b.groups.Set(milan, "m-1", "m-2")
 	mia, marco, rita := b.viewerOf("mia", milan), b.viewerOf("max", milan), b.viewerOf("rita", rome)
@@ -49,7 +49,7 @@ func TestALimitedUserSeesNoPartThatNamesAnotherDevice(t *testing.T) {
 	b := newBench(t, time.Minute)
 	b.fleet = []string{"m-1", "secret-1", "secret", "10", "temperature"}
 	b.groups.Set(milan, "m-1")
-	b.create("mixed", `{"variables":[
+	b.create("mixed", `{"audience":["everyone"],"variables":[
 		{"name":"pick","values":["secret-1","m-1"],"default":"secret-1"},
 		{"name":"found","sql":"SELECT deviceId FROM devices WHERE deviceId <> 'secret'"}],
 		"panels":[
@@ -62,7 +62,7 @@ func TestALimitedUserSeesNoPartThatNamesAnotherDevice(t *testing.T) {
 		{"kind":"table","devices":"SELECT * FROM devices WHERE deviceId IN ['secret']"},
 		{"kind":"table","sql":"SELECT a FROM devices","builder":{"device":"secret"}},
 		{"kind":"table","sql":"SELECT a FROM results"}]}`)
-	b.create("secret-1", `{"panels":[{"kind":"alarms"}]}`)
+	b.create("secret-1", `{"audience":["everyone"],"panels":[{"kind":"alarms"}]}`)
 	mia := b.viewerOf("mia", milan)
 	apitest.Expect(t, b.As(mia, "GET", "dashboards", ""), 200, `"panels":2`, "!secret")
 	apitest.Expect(t, b.As(mia, "GET", "dashboards/mixed", ""), 200, `"hiddenPanels":7`, `{"name":"pick","values":["m-1"]}`, `{"name":"found"}`, "!secret")

@@ -61,7 +61,7 @@ func TestEarlierReleasesRefuseWhatTheyCannotShow(t *testing.T) {
 
 func TestAListOfAlarmsFollowsTheVariables(t *testing.T) {
 	b := newBench(t, time.Minute)
-	b.create("d", `{"variables":[{"name":"site"},{"name":"floor"}],"panels":[
+	b.create("d", `{"audience":["everyone"],"variables":[{"name":"site"},{"name":"floor"}],"panels":[
 		{"kind":"alarms","devices":"SELECT deviceId FROM devices WHERE tags.site = @site AND tags.floor = @floor"},
 		{"kind":"control","device":"d1","field":"fan"}]}`)
 	apitest.Expect(t, b.Call("POST", "/api/v1/dashboards/d/data", `{}`), 200, `{"everyDevice":true}`, `{"id":"control"}`)
@@ -98,7 +98,7 @@ func TestPicturesBelongToTheirDashboard(t *testing.T) {
 	const pictures = "/api/v1/dashboards/d/pictures/"
 	b, body := newBench(t, time.Minute), pictureBody(t, 2)
 	apitest.Expect(t, b.Call("PUT", pictures+"plan", body), 404)
-	b.create("d", `{"panels":[{`+mapPanel+`,"picture":"plan"},{"kind":"table","sql":"SELECT a FROM open"}]}`)
+	b.create("d", `{"audience":["everyone"],"panels":[{`+mapPanel+`,"picture":"plan"},{"kind":"table","sql":"SELECT a FROM open"}]}`)
 	svg := catalog.Picture{Data: []byte(`<svg xmlns="http://www.w3.org/2000/svg" onload="alert(1)"/>`)}
 	apitest.Expect(t, b.Call("PUT", pictures+"plan", string(rest.Marshal(svg))), 400, "not a PNG or JPEG")
 	apitest.Expect(t, b.Call("PUT", pictures+"plan", pictureBody(t, 5000)), 400, "4096 pixels")

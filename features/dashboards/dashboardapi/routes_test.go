@@ -51,7 +51,7 @@ func TestAViewerLearnsNothingAboutOtherPanels(t *testing.T) {
 	b := newBench(t, time.Minute)
 	b.past.Add("open", "", time.Second, `{"site":"rome"}`)
 	b.past.Add("secret", "", time.Second, `{"site":"secret-site"}`)
-	const dashboard = `{"variables":[
+	const dashboard = `{"audience":["everyone"],"variables":[
 		{"name":"site","sql":"SELECT site FROM secret"}, {"name":"own","sql":"SELECT site FROM open"}, {"name":"secretVariable","values":["secret-value"]}],
 		"panels":[
 		{"id":"mine","kind":"table","sql":"SELECT site FROM open WHERE site = @site AND site = @own"},
@@ -61,7 +61,7 @@ func TestAViewerLearnsNothingAboutOtherPanels(t *testing.T) {
 		{"id":"secret4","kind":"table","devices":"SELECT deviceId FROM devices"},
 		{"id":"alarms","kind":"alarms"}]}`
 	b.create("mixed", dashboard)
-	b.create("secrets", `{"panels":[{"kind":"table","sql":"SELECT site FROM secret"}]}`)
+	b.create("secrets", `{"audience":["everyone"],"panels":[{"kind":"table","sql":"SELECT site FROM secret"}]}`)
 	limited, viewer := b.CreateUser("lim", users.Viewer, "open"), b.CreateUser("vic", users.Viewer)
 
 	// The results that others have computed must not reach the limited viewer either.

@@ -17,7 +17,7 @@ const (
 const maxAudience = 50
 
 // Audience says which limited users a dashboard is meant for: [Everyone], none ([Unlimited]), or those whose
-// group of devices has one of the listed conditions. A dashboard without an audience is shown to everyone too.
+// group of devices has one of the listed conditions. A dashboard without an audience is meant for none of them.
 //
 // An audience names groups and not users, because people who sign in through an identity provider have no
 // account, and because a new user can get the name of a deleted user.
@@ -55,7 +55,7 @@ func (a Audience) Groups() []string {
 // Includes reports whether the dashboard is meant for a user. A viewer who is limited to some topics, but has
 // no group, belongs only to [Everyone].
 func (a Audience) Includes(u users.User) bool {
-	if len(a) == 0 || a[0] == Everyone || u.May(users.ReadHub) {
+	if u.May(users.ReadHub) || slices.Contains(a, Everyone) {
 		return true
 	}
 	return slices.ContainsFunc(a.Groups(), func(condition string) bool { return SameGroup(condition, u.Devices) })

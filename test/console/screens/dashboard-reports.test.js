@@ -23,7 +23,7 @@ async function csvOf(page, title) {
   return text.slice(1).split('\r\n').slice(0, -1);
 }
 
-test('a dashboard with the form’s defaults gets no warning when a limited user is added', async (t) => {
+test('a dashboard with the form’s defaults is hidden from a limited user who is added later', async (t) => {
   const hub = await own(t);
   const page = await visit('#/dashboards', {}, hub);
   await button(page, 'New dashboard').click();
@@ -31,10 +31,7 @@ test('a dashboard with the form’s defaults gets no warning when a limited user
   await button(page, 'Create').click();
   await button(page, 'Add panel').first().waitFor();
 
-  await hub.call('POST', 'users', { name: 'care', role: 'viewer', devices: "tags.site = 'a'" });
-  const { audience } = await hub.call('GET', 'dashboards/heat');
-  const panels = [{ kind: 'number', sql: 'SELECT COUNT(*) AS n FROM devices' }];
-  equal((await hub.call('PUT', 'dashboards/heat', { audience, panels })).warnings, undefined);
+  deepEqual((await hub.call('GET', 'dashboards/heat')).audience, ['unlimited']);
 });
 
 test('the console asks for the audience, and other groups do not get the dashboard', async (t) => {
@@ -75,9 +72,9 @@ test('the console asks for the audience, and other groups do not get the dashboa
   await hub.call('PUT', 'dashboards/vault', { title: 'Vault', audience: [rome], panels });
   await tile(insider, 'Alarms').waitFor();
 
-  await hub.call('PUT', 'dashboards/old', { panels });
+  await hub.call('PUT', 'dashboards/old', { audience: ["tags.site = 'turin'"], panels });
   await go(page, '#/dashboards/old');
-  const warning = page.getByText('limited users of any group');
+  const warning = page.getByText('which no user has');
   await warning.waitFor();
   await button(page, 'Choose the audience').click();
   await audience(page).selectOption('unlimited');
