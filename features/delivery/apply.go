@@ -22,6 +22,7 @@ import (
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
+	"github.com/gemello/gemello/sinks/postgres"
 	"github.com/gemello/gemello/sinks/webhook"
 )
 
@@ -266,6 +267,9 @@ func (m *Manager) prepare(c *change) (sinks.Sink, error) {
 		if *pem == definition.NoCA {
 			*pem = ""
 		}
+	}
+	if c.Postgres != "" {
+		c.Postgres = postgres.WithDefaultMode(c.Postgres, c.current.Postgres)
 	}
 	c.Sink = c.WithDefaults()
 	switch {

@@ -168,5 +168,5 @@ func connectError(config *pgconn.Config, err error) error {
 	if e, ok := errors.AsType[*pgconn.ConnectError](err); ok {
 		err = e.Unwrap()
 	}
-	return fmt.Errorf("cannot connect to PostgreSQL at %s: %s", address, shorten(err.Error()))
+	return fmt.Errorf("cannot connect to PostgreSQL at %s: %s%s", address, shorten(err.Error()), remedyForTLS(err))
 }
