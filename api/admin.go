@@ -93,7 +93,9 @@ type AdminOptions struct {
 	// Drain has the node hand over what it does, and end. It returns at once.
 	Drain   func()
 	Metrics http.Handler // of /metrics
-	Console http.Handler // of all paths that are not the API's
+	// OpenMetrics serves /metrics without a token, which is for a listener on loopback.
+	OpenMetrics bool
+	Console     http.Handler // of all paths that are not the API's
 	// PolicyStore manages what Policies finds.
 	PolicyStore  PolicyStore
 	Routing      Routing
@@ -226,6 +228,8 @@ func (a *Admin) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	switch {
+	case c.Word(0, "metrics") && len(c.Path) == 1 && a.o.Metrics != nil:
+		a.Answer(c, a.serveMetrics, a.render(c))
 	case c.Word(0, "api"):
 		a.Answer(c, a.serve, a.render(c))
 	case profiles.Matches(c):

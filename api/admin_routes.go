@@ -68,7 +68,7 @@ func (a *Admin) allProbes() map[string]http.Handler {
 		"readyz":  http.HandlerFunc(health.Readyz),
 		"healthz": http.HandlerFunc(health.Healthz),
 	}
-	if a.o.Metrics != nil {
+	if a.o.Metrics != nil && a.o.OpenMetrics {
 		probes["metrics"] = a.o.Metrics
 	}
 	return probes

@@ -14,11 +14,31 @@ type fakeHealth []Component
 
 func (f fakeHealth) Components() []Component { return f }
 
+func TestMetricsNeedATokenUnlessTheyAreOpen(t *testing.T) {
+	b := newAdminBench(t, func(o *AdminOptions) {
+		o.Metrics = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "x 1\n") })
+	})
+
+	for _, path := range []string{"/metrics", "/METRICS", "/metrics/", "//metrics"} {
+		for _, authorization := range []string{"", "Bearer wrong"} {
+			if w := b.Call("GET", path, "", "Authorization", authorization); w.Code == 200 {
+				t.Errorf("%s with %q: %s", path, authorization, w.Body)
+			}
+		}
+	}
+	if w := b.Call("GET", "/metrics", ""); w.Code != 200 || w.Body.String() != "x 1\n" {
+		t.Errorf("with the admin token: %d %s", w.Code, w.Body)
+	}
+	if w := b.Call("GET", "/livez", "", "Authorization", ""); w.Code != 200 {
+		t.Errorf("a probe without a token: %d %s", w.Code, w.Body)
+	}
+}
+
 func TestProbesAndMetricsAreOpen(t *testing.T) {
 	reg := prometheus.NewRegistry()
 	health := fakeHealth{{Name: "log", State: Available, Critical: true}, {Name: "pipeline temperature", State: Unavailable, Cause: "topic temperature was deleted"}}
 	b := newAdminBench(t, func(o *AdminOptions) {
-		o.Health, o.Registerer = health, reg
+		o.Health, o.Registerer, o.OpenMetrics = health, reg, true
 		o.Metrics = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "x 1\n") })
 	})
 	for path, want := range map[string]string{"/livez": "ok\n", "/readyz": "ok\n", "/metrics": "x 1\n"} {

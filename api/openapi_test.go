@@ -60,7 +60,7 @@ func TestSchemasRefuse(t *testing.T) {
 
 // Package test/node compares the routes below /api/v1 with the document.
 func TestTheDocumentHasAllProbes(t *testing.T) {
-	b := newAdminBench(t, func(o *AdminOptions) { o.Metrics = http.NotFoundHandler() })
+	b := newAdminBench(t, func(o *AdminOptions) { o.Metrics, o.OpenMetrics = http.NotFoundHandler(), true })
 	there := []string{"GET /debug/pprof/{profile}"}
 	for path := range b.admin.probes {
 		there = append(there, "GET /"+path)

@@ -98,6 +98,9 @@ func (n *nodeServers) admin(ctx context.Context, filters *ipFilters, health api.
 		Metrics: listen.LimitScrapes(n.Env.Listeners.Scrapes, n.Env.AdminToken, promhttp.HandlerFor(n.registry, promhttp.HandlerOpts{})), Console: console.Handler(docs.Files, n.cfg.Map.TileOrigin()),
 		Logger: n.Env.Logger, Registerer: n.registry, Now: n.Env.Clock.Now, Trouble: n.disk.Trouble,
 	}
+	if l := n.Env.Listeners.Named("admin"); l != nil {
+		o.OpenMetrics = l.Loopback
+	}
 	if n.role.Admin != nil {
 		n.role.Admin(&o)
 	}
