@@ -49,7 +49,7 @@ func (n *Node) checkHub(remote, local string, adopt bool) error {
 	case remote == "" && local != "":
 		return fmt.Errorf("%w: data directory %s belongs to hub %s, but the log has no data for the prefix %q; check that --hub is the hub's name, or use the directory's original log or another data directory", settings.ErrForeignHub, n.options.Data, local, n.options.Hub)
 	case remote != "" && local != "" && local != remote:
-		return fmt.Errorf("%w: data directory %s belongs to hub %s, but the log belongs to hub %s; use the data directory of that hub, or set --hub (the prefix of the hub's topic names) to another value", settings.ErrForeignHub, n.options.Data, local, remote)
+		return fmt.Errorf("%w: data directory %s belongs to hub %s, but the log belongs to hub %s; use the data directory of that hub, or set --hub (the prefix of the hub's topic names) to another value; if the file hub.id is damaged, copy it from a restored backup", settings.ErrForeignHub, n.options.Data, local, remote)
 	case remote != "" && local == "" && !adopt:
 		return fmt.Errorf("%w: the log already contains hub %s, but data directory %s is new; start with --adopt to use the existing hub", settings.ErrForeignHub, remote, n.options.Data)
 	}

@@ -63,7 +63,7 @@ func OpenPolicies(ctx context.Context, node *actors.Node, s *credential.Sealer, 
 		}
 	}
 	if err := p.reload(); err != nil {
-		return nil, config.Usagef("cannot decrypt the shared access policies with this node's hub key (%v); give every node the same hub.key with secrets.key_file", err)
+		return nil, config.Usagef("cannot decrypt the shared access policies with this node's hub key (%v); give every node the same hub.key with secrets.key_file; if the file hub.key is damaged, replace it with your copy", err)
 	}
 	return p, nil
 }

@@ -124,7 +124,8 @@ func checkFormat(abs, shown string, entries []fs.DirEntry) (ours bool, err error
 	case err == nil:
 		n, err := strconv.Atoi(strings.TrimSpace(string(b)))
 		if err != nil || n != Format {
-			return false, config.Usagef("data: %q has data format %s, but this version of gemello reads format %d; use the version that wrote the directory, or choose another directory with --data",
+			return false, config.Usagef("data: %q has data format %s, but this version of gemello reads format %d; use the version that wrote the directory, or choose another directory with --data; "+
+				"if the file format is damaged, copy it from a restored backup",
 				shown, config.QuoteValue(strings.TrimSpace(string(b))), Format)
 		}
 		return true, nil

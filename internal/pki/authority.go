@@ -136,7 +136,7 @@ func loadAuthority(dir string, kind *keyKind) (*authority, error) {
 	}
 	cert, err := kind.find(text)
 	if err != nil {
-		return nil, fmt.Errorf("cannot parse the CA certificate %s: %w", file, err)
+		return nil, fmt.Errorf("cannot parse the CA certificate %s: %w; if the file is damaged, copy it from a restored backup", file, err)
 	}
 	keyPEM, err := os.ReadFile(filepath.Join(dir, kind.caKeyFile))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -147,11 +147,11 @@ func loadAuthority(dir string, kind *keyKind) (*authority, error) {
 	}
 	key, err := parseKey(keyPEM)
 	if err != nil {
-		return nil, fmt.Errorf("cannot parse the CA key %s: %w", filepath.Join(dir, kind.caKeyFile), err)
+		return nil, fmt.Errorf("cannot parse the CA key %s: %w; if the file is damaged, copy it from a restored backup", filepath.Join(dir, kind.caKeyFile), err)
 	}
 	a := &authority{kind: kind, cert: cert, key: key}
 	if !a.owns(cert) {
-		return nil, fmt.Errorf("the CA certificate %s does not match the key %s; restore both files, or %s to have a new CA created", file, kind.caKeyFile, kind.anew)
+		return nil, fmt.Errorf("the CA certificate %s does not match the key %s; copy both files from a restored backup, or %s to have a new CA created", file, kind.caKeyFile, kind.anew)
 	}
 	return a, nil
 }
