@@ -10,8 +10,11 @@ import (
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/printable"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/persistence/logserver/storage"
 )
+
+const restoreAdvice = "a repair cannot fix this damage, so restore a backup or an undamaged copy of the log; see gemello restore --help"
 
 // newLogToolCmds returns the commands that look at a log which nothing has open.
 func newLogToolCmds(a *cli.App) []*cobra.Command {
@@ -95,7 +98,11 @@ func newLogVerifyCmd(a *cli.App) *cobra.Command {
 			err = writeReport(a, r)
 		}
 		if err == nil && !r.Sound() {
-			err = fmt.Errorf("log verify: found %d problems; to fix them, see gemello log repair --help", len(r.Findings)+r.Omitted)
+			advice := fmt.Sprintf("to see what a repair would discard, run: %s", shellword.Gemello("log", "repair", "--data", o.Dir, "--drop-damaged", "--dry-run"))
+			if storage.NeedsBackup(r.Findings) {
+				advice = restoreAdvice
+			}
+			err = fmt.Errorf("log verify: found %d problems; %s", len(r.Findings)+r.Omitted, advice)
 		}
 		return err
 	}
@@ -151,7 +158,11 @@ func newLogRepairCmd(a *cli.App) *cobra.Command {
 			err = writeRepaired(a, r, how.DryRun)
 		}
 		if err == nil && len(r.Left) > 0 {
-			err = fmt.Errorf("log repair: %d problems remain; use --drop-damaged to discard damaged batches, or restore lost files from a copy of the log", len(r.Left))
+			advice := fmt.Sprintf("to discard the damaged data, copy the directory and run: %s", shellword.Gemello("log", "repair", "--data", o.Dir, "--drop-damaged"))
+			if how.DropDamaged || storage.NeedsBackup(r.Left) {
+				advice = restoreAdvice
+			}
+			err = fmt.Errorf("log repair: %d problems remain; %s", len(r.Left), advice)
 		}
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"os"
 	"strings"
 	"sync"
@@ -42,6 +43,8 @@ type engine struct {
 	opts Options
 	lock *pebble.Lock
 	home *disk.Home
+	// offline is set for the tools of a stopped log.
+	offline bool
 
 	// mu is held for reading while db is used and for writing while it is
 	// replaced; iterators are short.
@@ -132,6 +135,9 @@ func (e *engine) try() *attempt {
 func (e *engine) openWith(fs *guardedFS, readOnly bool) (db *pebble.DB, err error) {
 	if err := e.home.Check(); err != nil {
 		return nil, err // nothing is made in its place
+	}
+	if err := e.checkEnds(); err != nil {
+		return nil, fmt.Errorf("cannot open the log in %s: %w", e.opts.Dir, err)
 	}
 	o := e.pebbleOptions(fs, readOnly)
 	defer o.Cache.Unref()
@@ -283,6 +289,10 @@ func (e *engine) pebbleOptions(fs *guardedFS, readOnly bool) *pebble.Options {
 				e.damaged(i.Path, i.Details)
 			},
 		},
+	}
+	if e.offline {
+		// Background work on a damaged table fails and begins again for ever, and commits would wait for it.
+		o.DisableAutomaticCompactions, o.DisableTableStats, o.L0StopWritesThreshold = true, true, math.MaxInt32
 	}
 	// Separated values are kept as they came: whoever sends batches knows whether
 	// they are worth compressing, and each reader would pay for undoing it. The

@@ -115,6 +115,16 @@ func (g *guardedFS) ReuseForWrite(oldname, newname string, category vfs.DiskWrit
 	return g.quiet(f, err), nil
 }
 
+// Open shows an opening database an empty file of options. That file has no checksum and says only what
+// pebbleOptions says, and each opening writes it anew, so its damage must not keep the log closed.
+func (g *guardedFS) Open(name string, o ...vfs.OpenOption) (vfs.File, error) {
+	f, err := g.FS.Open(name, o...)
+	if err == nil && !g.inUse.Load() && strings.HasPrefix(g.PathBase(name), "OPTIONS-") {
+		f = &startFile{File: f}
+	}
+	return f, err
+}
+
 // OpenDir is for the syncs of names: Pebble panics in the background when the
 // name of a new table of contents can't be synced. A database that is cut off at
 // that moment leaves the old or the new one, and both are right.

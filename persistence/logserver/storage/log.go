@@ -153,7 +153,7 @@ func (l *Log) beginOnce(ctx context.Context) (*state, *attempt, error) {
 		return err
 	})
 	if err != nil {
-		return nil, nil, fmt.Errorf("cannot open the log in %s: %w", l.opts.Dir, err)
+		return nil, nil, l.remedy(fmt.Errorf("cannot open the log in %s: %w", l.opts.Dir, err))
 	}
 	return st, nil, nil
 }

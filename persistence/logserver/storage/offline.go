@@ -4,7 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 	"strings"
+	"syscall"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -39,7 +41,12 @@ func (o Offline) open(readOnly bool) (*engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := e.open(readOnly); err != nil {
+	e.offline = true
+	if err := e.openAtOnce(readOnly); err != nil {
+		var system syscall.Errno
+		if bySystem := errors.As(err, &system) || errors.Is(err, errCut); !bySystem || errors.Is(err, fs.ErrNotExist) {
+			err = &unopenedError{err}
+		}
 		return nil, errors.Join(err, e.close())
 	}
 	var stamp []byte
@@ -54,6 +61,41 @@ func (o Offline) open(readOnly bool) (*engine, error) {
 		return nil, errors.Join(fmt.Errorf("cannot open the log in %s: %w", o.Dir, err), e.close())
 	}
 	return e, nil
+}
+
+// unopenedError says that Pebble has refused the files that it found. It marks only some of its reasons as corruption.
+type unopenedError struct{ error }
+
+func (e *unopenedError) Unwrap() error { return e.error }
+
+// openAtOnce is open, but fails where open would wait for room on the disk.
+func (e *engine) openAtOnce(readOnly bool) error {
+	if readOnly {
+		return e.open(true)
+	}
+
+	a := e.try()
+	select {
+	case o := <-a.done:
+		if o.err != nil {
+			return o.err
+		}
+		return e.install(o.db, a.fs, false)
+	case <-a.fs.troubled:
+		why := a.fs.err()
+		_ = a.giveUp(0) // it fails for the same reason
+		return fmt.Errorf("cannot write to the log in %s; free some space or repair the disk: %w", e.opts.Dir, why)
+	}
+}
+
+// viewDamaged is view for a database that may be damaged. Pebble panics if it cannot open a blob file.
+func (e *engine) viewDamaged(f func(*pebble.DB) error) (err error) {
+	defer func() {
+		if r := recover(); r != nil {
+			err = &unopenedError{fmt.Errorf("a file in %s is missing or damaged, and the database has failed on it: %v", e.dir(), r)}
+		}
+	}()
+	return e.view(f)
 }
 
 // Finding is something that is not as it should be.
@@ -110,6 +152,11 @@ type Report struct {
 
 // Sound reports whether everything is as it should be.
 func (r *Report) Sound() bool { return len(r.Findings) == 0 }
+
+// NeedsBackup reports whether one of the findings is beyond repair.
+func NeedsBackup(findings []Finding) bool {
+	return slices.ContainsFunc(findings, func(f Finding) bool { return f.Kind == UnreadableFile })
+}
 
 func (r *Report) add(kind FindingKind, p *partition, first, next int64, format string, args ...any) {
 	if len(r.Findings) >= maxFindings {

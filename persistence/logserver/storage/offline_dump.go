@@ -55,7 +55,10 @@ func (o Offline) Dump(ctx context.Context, w io.Writer, f DumpFilter) error {
 // loadReader reads the state without the damage that Verify reports.
 func loadReader(db pebble.Reader) (*state, error) {
 	v := &verifier{ctx: context.Background(), db: db, st: newState(), compacted: map[uint32]compactState{}}
-	return v.st, v.states()
+	if err := v.states(); !isDamage(err) {
+		return v.st, err
+	}
+	return v.st, nil
 }
 
 type dump struct {
@@ -144,7 +147,7 @@ func (d *dump) partition(p *partition) error {
 	err := eachBatch(d.db, p.uid, max(d.f.From, 0), to, func(base int64, value []byte) (bool, error) {
 		return true, d.batch(p.tp, base, value, to)
 	})
-	if pebble.IsCorruptionError(err) {
+	if isDamage(err) {
 		return d.damage(p.tp, -1, err)
 	}
 	return err

@@ -105,7 +105,7 @@ func (c *partitionCheck) batches() error {
 		if err != nil {
 			return err
 		}
-		at := from
+		at := from + 1 // beyond from, so that a run whose first batch can't be read is not tried again
 		from = -1
 		for ok := it.First(); ok; ok = it.Next() {
 			if err := c.v.ctx.Err(); err != nil {
@@ -136,7 +136,10 @@ func (c *partitionCheck) batches() error {
 		if err == nil {
 			break
 		}
-		if !pebble.IsCorruptionError(err) {
+		if !isDamage(err) {
+			return err
+		}
+		if err := c.v.ctx.Err(); err != nil {
 			return err
 		}
 		c.lost = true
@@ -144,10 +147,25 @@ func (c *partitionCheck) batches() error {
 		if i := slices.IndexFunc(c.marks, func(m mark) bool { return m.first >= at }); i >= 0 {
 			next, from = c.marks[i].first, c.marks[i].first
 		}
-		c.v.report.add(UnreadableFile, c.p, max(c.next, c.p.start), next, "%v", err)
+		c.unreadable(max(c.next, c.p.start), next, err)
 		c.next = next
 	}
 	return nil
+}
+
+// unreadable reports offsets that a damaged file hides. A file can have many runs, which make one finding.
+func (c *partitionCheck) unreadable(first, next int64, err error) {
+	if found := c.v.report.Findings; len(found) > 0 {
+		last := &found[len(found)-1]
+		if last.Kind == UnreadableFile && last.TopicPartition == c.p.tp && last.Next == first {
+			last.Next = next
+			return
+		}
+	}
+	if first >= next { // the partition has no records there
+		first, next = -1, -1
+	}
+	c.v.report.add(UnreadableFile, c.p, first, next, "%v", err)
 }
 
 // after is where the batch after base begins, as far as that can be told

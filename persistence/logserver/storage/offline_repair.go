@@ -36,7 +36,16 @@ type Repaired struct {
 // nothing is removed. Each partition is repaired in one atomic step. A damaged
 // write-ahead log is cut off before the damage, with DropDamaged; other damage of the
 // database's own files is left: it takes a copy of the log.
-func (o Offline) Repair(ctx context.Context, how Repairs) (out Repaired, err error) {
+func (o Offline) Repair(ctx context.Context, how Repairs) (Repaired, error) {
+	out, err := o.repair(ctx, how)
+	if isDamage(err) {
+		out.Left = append(out.Left, Finding{Kind: UnreadableFile, First: -1, Next: -1, Detail: firstLine(err)})
+		return out, nil
+	}
+	return out, err
+}
+
+func (o Offline) repair(ctx context.Context, how Repairs) (out Repaired, err error) {
 	if err := ctx.Err(); err != nil {
 		return out, err
 	}
@@ -52,7 +61,7 @@ func (o Offline) Repair(ctx context.Context, how Repairs) (out Repaired, err err
 			err = cerr
 		}
 	}()
-	err = e.view(func(db *pebble.DB) error {
+	err = e.viewDamaged(func(db *pebble.DB) error {
 		v := &verifier{ctx: ctx, db: db, st: newState(), compacted: map[uint32]compactState{}}
 		if err := v.states(); err != nil {
 			return err
@@ -76,6 +85,9 @@ func (o Offline) Repair(ctx context.Context, how Repairs) (out Repaired, err err
 		}
 		return r.strangers()
 	})
+	if err == nil && e.fs.isCut.Load() { // commits do not fail then
+		err = fmt.Errorf("cannot write to the log in %s; free some space or repair the disk: %w", o.Dir, e.fs.err())
+	}
 	return out, err
 }
 
@@ -141,10 +153,6 @@ func (r *repair) states() error {
 			errs = append(errs, b.Delete(key, nil))
 			return nil
 		})
-		if pebble.IsCorruptionError(err) {
-			r.out.Left = append(r.out.Left, Finding{Kind: UnreadableFile, First: -1, Next: -1, Detail: err.Error()})
-			err = nil
-		}
 		errs = append(errs, err)
 	}
 	errs = append(errs, r.commit(b))

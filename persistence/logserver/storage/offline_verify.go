@@ -2,7 +2,10 @@ package storage
 
 import (
 	"context"
+	"errors"
+	"io"
 	"maps"
+	"math"
 	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -19,7 +22,17 @@ func (o Offline) Verify(ctx context.Context) (Report, error) {
 		r, err = verify(ctx, db, lost)
 		return err
 	})
+	if isDamage(err) {
+		r.add(UnreadableFile, nil, -1, -1, "%v", err)
+		return r, nil
+	}
 	return r, err
+}
+
+// isDamage reports whether an error comes from damaged or missing files of the database.
+func isDamage(err error) bool {
+	var unopened *unopenedError
+	return errors.As(err, &unopened) || pebble.IsCorruptionError(err) || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
 }
 
 // verify is Verify for a database at one moment; lost is what of it can't be read.
@@ -47,7 +60,8 @@ type verifier struct {
 	report    Report
 }
 
-// states checks all but batches and what is derived from them.
+// states checks all but batches and what is derived from them. It fails if a file with states can't be read,
+// because everything else would then seem to belong to nothing.
 func (v *verifier) states() error {
 	raw, err := get(v.db, keyCounters)
 	if err != nil {
@@ -76,7 +90,7 @@ func (v *verifier) states() error {
 			}
 			return v.ctx.Err()
 		})
-		if err := v.unreadable(nil, -1, -1, err); err != nil {
+		if err != nil {
 			return err
 		}
 	}
@@ -91,7 +105,7 @@ func (v *verifier) states() error {
 // unreadable turns damage of the database's files into a finding; other errors
 // stay.
 func (v *verifier) unreadable(p *partition, first, next int64, err error) error {
-	if err == nil || !pebble.IsCorruptionError(err) {
+	if !isDamage(err) {
 		return err
 	}
 	v.report.add(UnreadableFile, p, first, next, "%v", err)
@@ -208,7 +222,7 @@ func (v *verifier) strangers() error {
 		switch {
 		case !slices.Contains(known, tag):
 			v.report.add(Orphan, nil, -1, -1, "key %x has an unknown type", it.Key())
-			ok = it.SeekGE([]byte{tag + 1})
+			ok = tag < math.MaxUint8 && it.SeekGE([]byte{tag + 1})
 		case tag < tagBatch:
 			ok = it.SeekGE([]byte{tag + 1})
 		default:

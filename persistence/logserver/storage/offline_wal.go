@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -13,7 +12,6 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/batchrepr"
-	"github.com/cockroachdb/pebble/v2/record"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/wal"
 
@@ -72,7 +70,7 @@ func readSound(ctx context.Context, o Offline, f func(pebble.Reader, *lostWAL) e
 			err = cerr
 		}
 	}()
-	return e.view(func(db *pebble.DB) error { return f(db, lost) })
+	return e.viewDamaged(func(db *pebble.DB) error { return f(db, lost) })
 }
 
 // lostWAL is the end of the write-ahead logs that can't be had any more.
@@ -91,21 +89,12 @@ var replayed = regexp.MustCompile(`replaying wal (\d+), offset \((.*): (\d+)\)`)
 // findLostWAL reads from the error of an opening which write-ahead log is damaged,
 // and looks at what comes after; nil: the error is another.
 func findLostWAL(fs vfs.FS, dir string, opening error) (*lostWAL, error) {
-	if !pebble.IsCorruptionError(opening) {
+	end := damagedWAL(fs, opening)
+	if end == nil {
 		return nil, nil
 	}
-	m := replayed.FindStringSubmatch(details(opening))
-	if m == nil {
-		return nil, nil
-	}
-	number, err := strconv.ParseUint(m[1], 10, 64)
-	if err != nil {
-		return nil, err
-	}
-	l := &lostWAL{file: fs.PathBase(m[2]), next: map[uint32]int64{}}
-	if l.sound, err = strconv.ParseInt(m[3], 10, 64); err != nil {
-		return nil, err
-	}
+	number := end.number
+	l := &lostWAL{file: end.file, sound: end.sound, next: map[uint32]int64{}}
 	l.cause = opening.Error()[strings.LastIndex(opening.Error(), ": ")+2:]
 	logs, err := wal.Scan(wal.Dir{FS: fs, Dirname: dir})
 	if err != nil {
@@ -129,6 +118,22 @@ func findLostWAL(fs vfs.FS, dir string, opening error) (*lostWAL, error) {
 	return l, nil
 }
 
+// damagedWAL returns the place in a write-ahead log at which an opening has failed, or nil for another error.
+func damagedWAL(fs vfs.FS, opening error) *unreadableEnd {
+	var end *unreadableEnd
+	if errors.As(opening, &end) && end.number != 0 {
+		return end
+	}
+
+	m := replayed.FindStringSubmatch(details(opening))
+	if m == nil || !pebble.IsCorruptionError(opening) {
+		return nil
+	}
+	number, _ := strconv.ParseUint(m[1], 10, 64) // the pattern has only digits there
+	sound, _ := strconv.ParseInt(m[3], 10, 64)
+	return &unreadableEnd{file: fs.PathBase(m[2]), number: number, sound: sound}
+}
+
 // details is what an error and those in it have to say beside their text.
 func details(err error) string {
 	switch e := err.(type) { //nolint:errorlint // it walks the tree of errors itself
@@ -144,44 +149,32 @@ func details(err error) string {
 	return fmt.Sprintf("%+v\n", err) + details(errors.Unwrap(err))
 }
 
-// recordBlock is the unit of a write-ahead log in which reading can begin.
-const recordBlock = 32 << 10
-
-// newRecords makes a reader of records. Pebble does not export the type of the
-// number of a file.
-func newRecords[N ~uint64](make func(io.Reader, N) *record.Reader, r io.Reader, number uint64) *record.Reader {
-	return make(r, N(number))
-}
-
 // look notes what the readable records from an offset on hold.
 func (l *lostWAL) look(fs vfs.FS, path string, number uint64, from int64) error {
-	f, err := fs.Open(path)
+	f, err := readRecordFile(fs, path, number)
 	if err != nil {
 		return err
 	}
-	raw, err := io.ReadAll(f)
-	if cerr := f.Close(); err == nil {
-		err = cerr
-	}
-	if err != nil {
-		return err
-	}
-	// Room that was never written; a record may end with zeros of its own.
-	used := len(bytes.TrimRight(raw, "\x00"))
-	raw = raw[:min(len(raw), (used/recordBlock+1)*recordBlock)]
-	for at := from / recordBlock * recordBlock; at < int64(len(raw)); {
-		r := newRecords(record.NewReader, bytes.NewReader(raw[at:]), number)
-		for {
-			next, err := r.Next()
-			var commit []byte
-			if err == nil {
-				commit, err = io.ReadAll(next)
-			}
-			if err != nil {
-				at += max(r.Offset()/recordBlock, 0)*recordBlock + recordBlock
-				break
-			}
+
+	var commit []byte // nil if the start of the record is lost
+	for at := int(from); at < len(f.raw); {
+		c := f.intact(at)
+		if c == nil {
+			commit = nil
+			at++
+			continue
+		}
+		at += len(c)
+
+		if c.beginsRecord() {
+			commit = []byte{}
+		}
+		if commit != nil {
+			commit = append(commit, c[walHeader:]...)
+		}
+		if c.endsRecord() {
 			l.note(commit)
+			commit = nil
 		}
 	}
 	return nil

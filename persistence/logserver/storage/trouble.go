@@ -7,6 +7,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/persistence/disk"
 )
 
@@ -23,7 +24,7 @@ func (r *Refusal) Unwrap() []error { return []error{kerr.KafkaStorageError, r.Wh
 type DamageError struct{ Dir, File, Detail string }
 
 func (e *DamageError) Error() string {
-	return fmt.Sprintf("%s of the log is damaged (%s); stop the process that uses the log and run: gemello log verify --data %s", e.File, e.Detail, e.Dir)
+	return fmt.Sprintf("%s of the log is damaged (%s); stop the process that uses the log and run: %s", e.File, e.Detail, shellword.Gemello("log", "verify", "--data", e.Dir))
 }
 
 // damaged notes damage that Pebble has met.
@@ -94,5 +95,6 @@ func (l *Log) remedy(err error) error {
 	if !pebble.IsCorruptionError(err) {
 		return err
 	}
-	return fmt.Errorf("%w; run gemello log verify --data %s to see what is lost; then copy the directory and run gemello log repair --drop-damaged --data %s to discard the damaged data and keep the rest", err, l.opts.Dir, l.opts.Dir)
+	return fmt.Errorf("%w; run %s to see what is lost; then copy the directory and run %s to discard the damaged data and keep the rest", err,
+		shellword.Gemello("log", "verify", "--data", l.opts.Dir), shellword.Gemello("log", "repair", "--drop-damaged", "--data", l.opts.Dir))
 }
