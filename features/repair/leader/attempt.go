@@ -152,7 +152,7 @@ func (a *attempt) compute(step context.Context) (none recompute.Outcome, err err
 	}
 	defer place.Release()
 
-	slow := time.AfterFunc(schedule.SlowPiece, func() {
+	slow := time.AfterFunc(schedule.SlowPiece+p.Overhead, func() {
 		if p.Long(a.plan) {
 			cancel(errSlow)
 		}

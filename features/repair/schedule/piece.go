@@ -13,10 +13,12 @@ import (
 )
 
 const (
-	// quickPiece is the duration below which the next piece may be longer.
+	// quickPiece is the duration below which the next piece may be longer. Neither it nor SlowPiece counts the overhead.
 	quickPiece = 4 * time.Second
 	// SlowPiece is the duration after which a piece is split, so that other work gets its turn.
 	SlowPiece = 20 * time.Second
+	// overheadStep is how much one piece can raise the estimate of the overhead, and maxOverhead limits that estimate.
+	overheadStep, maxOverhead = time.Second, time.Minute
 	// maxFailures is how often in a row a request may fail.
 	maxFailures = 5
 )
@@ -31,13 +33,15 @@ type Piece struct {
 	Repair                            tables.Repair
 	Counted                           windows.Tick // see [Request.Counted]
 	Edited                            windows.Tick // see [tables.Piece]
+	// Overhead is the time that a smaller piece would probably take too, such as for round trips to a slow log.
+	Overhead time.Duration
 }
 
 // Careful reports whether the piece must keep the rows that it would withdraw, or in which it would empty a value.
 func (p Piece) Careful() bool { return p.Repair == tables.Remedy && !p.Force }
 
-// Long reports whether the piece should be split after [SlowPiece]. Each part of a short piece would read
-// almost as much as the whole piece.
+// Long reports whether the piece should be split after [SlowPiece] and its overhead. Each part of a short piece
+// would read almost as much as the whole piece.
 func (p Piece) Long(plan Plan) bool {
 	return p.length() > 2*max(windows.Hour, plan.Reach()) && p.severalWindows(plan)
 }
@@ -58,6 +62,9 @@ func (p Piece) hasOwnResult() bool { return p.Request != nil && p.Request.ID != 
 type size struct {
 	length  windows.Tick // 0 is a day
 	devices int          // 0 is no limit
+
+	overhead time.Duration // see [Piece.Overhead]
+	shrunk   bool          // no piece has ended since the last split
 }
 
 // endsAfter returns the ends of the largest piece that begins after a time. Such a piece has at least one window.
@@ -75,7 +82,22 @@ func (s *size) shrink(plan Plan, p Piece) bool {
 	default:
 		return false
 	}
+
+	s.overhead, s.shrunk = 0, true
 	return true
+}
+
+// measure estimates the overhead from the duration of a piece.
+//
+// One duration cannot tell overhead from work, but the next size can. So the first piece after a split counts
+// as pure overhead, and the size doubles. If that was wrong, the larger piece takes longer, and the growth ends.
+// Otherwise the estimate follows the quickest pieces. It rises slowly, in case the log has become slower.
+func (s *size) measure(took time.Duration) {
+	limit := s.overhead + overheadStep
+	if s.shrunk {
+		limit = took
+	}
+	s.overhead, s.shrunk = min(took, limit, maxOverhead), false
 }
 
 // grow allows pieces that are twice as large as p.
@@ -112,7 +134,9 @@ func (l *Ledger) Next(plan Plan, closed windows.Tick, now time.Time) (Piece, boo
 	}
 
 	l.turn++
-	return l.beforePins(plan, ready[l.turn%len(ready)]), true
+	p := l.beforePins(plan, ready[l.turn%len(ready)])
+	p.Overhead = l.sizeOf(p).overhead
+	return p, true
 }
 
 // Count adds rows that a piece has written or compared to the piece's report.
@@ -166,8 +190,10 @@ func needsNoConsent(kept doubts.Entry) bool { return !kept.Obstacle.NeedsForce()
 
 // Finish removes a piece from the pending work.
 func (l *Ledger) Finish(plan Plan, p Piece, took time.Duration, now time.Time) {
-	if took < quickPiece {
-		l.sizeOf(p).grow(plan, p)
+	s := l.sizeOf(p)
+	s.measure(took)
+	if took-s.overhead < quickPiece {
+		s.grow(plan, p)
 	}
 
 	if r := p.Request; r != nil {
