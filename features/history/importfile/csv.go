@@ -30,7 +30,8 @@ type header struct {
 
 // findHeader returns the first row of the highest rank, with the delimiter that gives it the most cells.
 // A title such as "Date: 5 May" can name a time column too, but no time follows below it.
-func findHeader(text string, o *Options) (best header) {
+// tooWide is the line of the first row that has too many cells, or 0.
+func findHeader(text string, o *Options) (best header, tooWide int) {
 	text, line, declared := csvrows.CutSepLine(text)
 	delimiters := csvrows.Delimiters
 	if declared != 0 {
@@ -42,6 +43,9 @@ func findHeader(text string, o *Options) (best header) {
 		var row, next csvrows.Row
 		for titles := range maxTitleRows {
 			if more, err := s.Next(&row); err != nil {
+				if len(row.Cells) > maxColumns {
+					tooWide = cmp.Or(tooWide, row.Line)
+				}
 				continue
 			} else if !more {
 				break
@@ -63,7 +67,7 @@ func findHeader(text string, o *Options) (best header) {
 			}
 		}
 	}
-	return best
+	return best, tooWide
 }
 
 // mayBeTime reports whether a cell below a time column is data. An export leaves $time empty in some rows.
@@ -86,7 +90,10 @@ func openCSV(text string, o *Options) (*table, error) {
 	if lines := strings.SplitAfterN(text, "\n", 5); len(lines) == 5 && strings.HasPrefix(strings.TrimPrefix(text, `"`), "TOA5") {
 		text = "\n" + lines[1] + "\n\n" + lines[4] // a Campbell logger's line of units would pass for the header
 	}
-	h := findHeader(text, o)
+	h, tooWide := findHeader(text, o)
+	if h.rank == 0 && tooWide > 0 { // h is that line with a wrong delimiter, or a row of values
+		return nil, fmt.Errorf("line %d has more than %d columns; split the file into files with fewer columns, and keep the time in each", tooWide, maxColumns)
+	}
 	if h.names == nil {
 		return nil, errors.New("the file has no row that can be read as a CSV header")
 	}

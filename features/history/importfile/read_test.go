@@ -235,3 +235,19 @@ func FuzzRead(f *testing.F) {
 		}
 	})
 }
+
+func TestAFileWithTooManyColumnsIsRefusedForThat(t *testing.T) {
+	for _, delimiter := range []string{",", ";", "\t"} {
+		var header strings.Builder
+		header.WriteString("device,time")
+		for i := range 40_000 {
+			fmt.Fprintf(&header, ",c%d", i)
+		}
+		text := header.String() + "\na,2024-02-01T10:00:00Z" + strings.Repeat(",1", 40_000) + "\n"
+
+		_, err := show(strings.ReplaceAll(text, ",", delimiter), Options{})
+		if err == nil || !strings.Contains(err.Error(), "line 1 has more than 10000 columns") {
+			t.Errorf("with %q, the error is %.200v", delimiter, err)
+		}
+	}
+}
