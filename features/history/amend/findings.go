@@ -38,7 +38,7 @@ func (s *Service) find(ctx context.Context, deviceID string, c *corrections.Choo
 	f := &findings{fields: make([]foundField, len(c.Fields))}
 
 	err := s.eachRow(ctx, deviceID, past.MeasuredFilter(c.Times.Millis()), func(row *history.Row) error {
-		if !c.IsOfSender(row) {
+		if !c.Considers(row) {
 			return nil
 		}
 		f.rows++

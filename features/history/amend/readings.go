@@ -36,6 +36,10 @@ func (s *Service) Correct(ctx context.Context, deviceID string, q *Request, by d
 		return nil, err
 	}
 
+	if q.MaxMessages > 0 && out.Messages > q.MaxMessages {
+		return nil, fmt.Errorf("nothing was changed, because %d messages match, and not at most %d; read them again%.0w", out.Messages, q.MaxMessages, rest.ErrConflict)
+	}
+
 	c.Readings, c.Time, c.By = out.Readings, s.Now().UnixMilli(), by.Actor
 	change := corrections.Change{ID: manifest.RandomID(), Device: deviceID, Time: c.Time, Correction: &c.Correction}
 	out.Correction, out.Notes, out.DryRun = listed(deviceID, &c.Correction), s.Advice(change), q.DryRun
@@ -149,7 +153,11 @@ func (s *Service) compare(ctx context.Context, deviceID string, c *corrections.C
 			return nil
 		}
 
-		for _, d := range corrections.Differences(row, before, after) {
+		differences := corrections.Differences(row, before, after)
+		if len(differences) > 0 {
+			out.Messages++
+		}
+		for _, d := range differences {
 			out.Readings++
 			if len(out.Examples) < maxExamples {
 				out.Examples = append(out.Examples, Example{Time: timeOf(d.Time), Before: slices.Clone(d.Before), After: slices.Clone(d.After)})

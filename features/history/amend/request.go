@@ -34,11 +34,16 @@ type Request struct {
 	Module *string `json:"module,omitempty"`
 	Reason string  `json:"reason,omitempty"`
 	DryRun bool    `json:"dryRun,omitempty"`
+
+	// ArrivedBefore leaves out later messages, and MaxMessages refuses to change more messages than that.
+	// With both, a request changes only what its sender has seen. The zero values mean no limit.
+	ArrivedBefore time.Time `json:"arrivedBefore,omitzero"`
+	MaxMessages   int64     `json:"maxMessages,omitempty"`
 }
 
 // chooser returns the chooser for a request.
 func (q *Request) chooser(now time.Time) (*corrections.Chooser, error) {
-	c := &corrections.Chooser{Correction: corrections.Correction{Module: q.Module, Reason: q.Reason}, Where: q.Where}
+	c := &corrections.Chooser{Correction: corrections.Correction{Module: q.Module, Reason: q.Reason}, Where: q.Where, ArrivedBefore: q.ArrivedBefore}
 	if err := q.check(); err != nil {
 		return nil, fmt.Errorf("%w: %w", device.ErrArgument, err)
 	}

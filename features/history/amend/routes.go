@@ -47,6 +47,7 @@ type List struct {
 type Result struct {
 	Correction *Listed   `json:"correction"`
 	Readings   int64     `json:"readings"`
+	Messages   int64     `json:"messages,omitempty"` // that have the readings; an undo does not count them
 	Examples   []Example `json:"examples,omitempty"`
 	DryRun     bool      `json:"dryRun,omitempty"`
 	// Notes name the pipelines that do not follow by themselves.

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/history/measured"
@@ -29,6 +30,8 @@ type Chooser struct {
 	Times windows.Span
 	// Where has the values that a chosen reading must have.
 	Where map[string]json.RawMessage
+	// ArrivedBefore, unless it is zero, leaves out the rows from that arrival time on.
+	ArrivedBefore time.Time
 	// Adds also chooses the readings that lack the corrected fields, but only the first of them.
 	Adds bool
 
@@ -40,7 +43,7 @@ type Chooser struct {
 
 // Add takes the next row of the device, in the order of arrival.
 func (c *Chooser) Add(row *history.Row) error {
-	if !c.IsOfSender(row) {
+	if !c.Considers(row) {
 		return nil
 	}
 
@@ -68,6 +71,11 @@ func (c *Chooser) Add(row *history.Row) error {
 		c.Arrived.Extend(windows.WholeMillisecond(row.Time))
 	}
 	return nil
+}
+
+// Considers reports whether a row has the right sender and arrival time.
+func (c *Chooser) Considers(row *history.Row) bool {
+	return c.IsOfSender(row) && (c.ArrivedBefore.IsZero() || row.Time < c.ArrivedBefore.UnixMilli())
 }
 
 // TakesUnreadable reports whether the chooser also takes the messages of which no reading can be made.
