@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -35,8 +36,8 @@ func resolvePartitions(ctx context.Context, log *eventlog.Log, cfg *config.Confi
 	// Earlier releases advised the topic's count after partitions were added. The log warns of those partitions.
 	if given && cfg.Log.Partitions != int(count) && cfg.Log.Partitions != int(topic.Partitions) {
 		return fmt.Errorf("hub %s has %d partitions, but this node is configured for %d; set log.partitions to %[2]d, "+
-			`or change the number of partitions with "gemello backup FILE" and "gemello restore FILE --partitions %[3]d"`,
-			cfg.Hub, count, cfg.Log.Partitions)
+			`or change the number of partitions with "gemello backup FILE" and "%[4]s"`,
+			cfg.Hub, count, cfg.Log.Partitions, shellword.Gemello("restore", "FILE", "--partitions", fmt.Sprint(cfg.Log.Partitions)))
 	}
 	cfg.Log.Partitions = int(count)
 	return nil

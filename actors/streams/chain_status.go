@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/trial"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams/catalog"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
@@ -68,7 +69,7 @@ func (rn *Runner) linkWarning(reader *pipelines.Definition, l link) (warning.Pro
 			"and a reader counts each revision as another row; remove GRACE and accept from the writer, and raise its setting delay instead", w.Name, l.leaf.Source)
 	case w.Rules.OrNewest() < windows.Rules5 && w.Arrival != "read" && slices.ContainsFunc(l.writer.query.Leaves(), rn.hasProducerTime):
 		return silentWriter, fmt.Sprintf("the pipeline %q, which writes topic %s, follows older SQL rules, so its readers wait for as long as a partition of its source is silent; "+
-			"run \"gemello pipeline upgrade %[1]s\"", w.Name, l.leaf.Source)
+			"run \"%s\"", w.Name, l.leaf.Source, shellword.Gemello("pipeline", "upgrade").Operands(w.Name))
 	}
 	return warning.Problem{}, ""
 }
@@ -258,8 +259,8 @@ func (rn *Runner) ExplainChains(ctx context.Context, w *pipelines.Why, s *Status
 		if writer.Cause != "" {
 			writer.State += " (" + writer.Cause + ")"
 		}
-		w.Text += fmt.Sprintf("The pipeline waits for the pipeline %q, which writes topic %s and is %s. Run \"gemello pipeline why %s\" to see what that writer waits for.\n",
-			name, l.leaf.Source, writer.State, name)
+		w.Text += fmt.Sprintf("The pipeline waits for the pipeline %q, which writes topic %s and is %s. Run \"%s\" to see what that writer waits for.\n",
+			name, l.leaf.Source, writer.State, shellword.Gemello("pipeline", "why").Operands(name))
 	}
 }
 

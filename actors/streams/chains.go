@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
@@ -179,7 +180,7 @@ func (l linker) obstacle(o *output, leaf *sql.Query) string {
 		case w.query.GivesRowTimes(leaf, func(leaf *sql.Query) bool { return l.follows(w, leaf) }):
 		case o.def.Rules.OrNewest() < windows.Rules6:
 			return "the column " + leaf.TimeColumn + " is not the end of the writer's window" + remedy +
-				fmt.Sprintf(`; if the writer has no window, also run "gemello pipeline upgrade %s"`, o.def.Name)
+				fmt.Sprintf(`; if the writer has no window, also run "%s"`, shellword.Gemello("pipeline", "upgrade").Operands(o.def.Name))
 		default:
 			return "the column " + leaf.TimeColumn + " is not the writer's System.Timestamp()" + remedy
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/streams/catalog"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
@@ -56,6 +57,6 @@ func (s *Status) rulesText() string {
 	if len(s.NewerRules) == 0 {
 		return ""
 	}
-	return fmt.Sprintf(`the pipeline keeps version %d of the SQL rules, and the newer rules can give other rows (%s); to switch, apply it with --new-rules or run "gemello pipeline upgrade %s"`,
-		s.Definition.Rules, strings.Join(s.NewerRules, "; "), s.Definition.Name)
+	return fmt.Sprintf(`the pipeline keeps version %d of the SQL rules, and the newer rules can give other rows (%s); to switch, apply it with --new-rules or run "%s"`,
+		s.Definition.Rules, strings.Join(s.NewerRules, "; "), shellword.Gemello("pipeline", "upgrade").Operands(s.Definition.Name))
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
@@ -41,7 +42,7 @@ func (s *Status) stateProblem() []warning.Problem {
 	case "suspended":
 		return []warning.Problem{{
 			Code: "pipelineSuspended", Severity: warning.Major, Message: warning.Clause("the pipeline is suspended: " + s.Cause),
-			Action:  fmt.Sprintf("remove the cause, and run 'gemello pipeline resume %s'", name),
+			Action:  fmt.Sprintf("remove the cause, and run '%s'", shellword.Gemello("pipeline", "resume").Operands(name)),
 			Details: slices.DeleteFunc([]string{s.Cause, s.heldBackText()}, func(text string) bool { return text == "" }),
 		}}
 
@@ -74,7 +75,7 @@ func (s *Status) lagProblem() []warning.Problem {
 	return []warning.Problem{{
 		Code: "pipelineBehind", Severity: warning.Major, Affected: partitions, Events: lag,
 		Message: fmt.Sprintf("the pipeline is %d records and more than 10 minutes behind", lag),
-		Action:  fmt.Sprintf("if the lag does not shrink, find the slow stage with 'gemello pipeline explain %s'", s.Definition.Name),
+		Action:  fmt.Sprintf("if the lag does not shrink, find the slow stage with '%s'", shellword.Gemello("pipeline", "explain").Operands(s.Definition.Name)),
 	}}
 }
 
@@ -84,7 +85,7 @@ func (s *Status) runProblems() (list []warning.Problem) {
 		list = append(list, warning.Problem{
 			Code: "olderRules", Severity: warning.Minor, Details: []string{text},
 			Message: fmt.Sprintf("the pipeline keeps version %d of the SQL rules, and newer rules can give other rows", s.Definition.Rules),
-			Action:  fmt.Sprintf("run 'gemello pipeline upgrade %s'", s.Definition.Name),
+			Action:  fmt.Sprintf("run '%s'", shellword.Gemello("pipeline", "upgrade").Operands(s.Definition.Name)),
 		})
 	}
 	if text := s.slowsText(); text != "" {
@@ -122,7 +123,7 @@ func (s *Status) warnOfDefinition(warnings []pipeline.Warning) {
 	s.warn(warning.Problem{
 		Code: "doubtfulQuery", Severity: warning.Minor, Affected: int64(len(warnings)),
 		Message: warning.Clause(warnings[0].Message),
-		Action:  fmt.Sprintf("correct what 'gemello pipeline show %s' names", s.Definition.Name),
+		Action:  fmt.Sprintf("correct what '%s' names", shellword.Gemello("pipeline", "show").Operands(s.Definition.Name)),
 	}, warnings...)
 }
 
@@ -138,7 +139,7 @@ func (s *Status) warnOfState(found []StateProblem) {
 		s.warnOf(warning.Problem{ // the doubts of a table with windows have the same cause and code
 			Code: doubts.IncompleteRows, Severity: warning.Major,
 			Message: "rows may be incomplete or missing, because retention deleted input of the pipeline",
-			Action:  fmt.Sprintf("compute them from the history with 'gemello pipeline repair %s' or 'gemello sql'", s.Definition.Name),
+			Action:  fmt.Sprintf("compute them from the history with '%s' or 'gemello sql'", shellword.Gemello("pipeline", "repair").Operands(s.Definition.Name)),
 		}, f.Text)
 	}
 }

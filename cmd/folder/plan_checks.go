@@ -9,6 +9,7 @@ import (
 
 	"github.com/gemello/gemello/api/resourceapi"
 	"github.com/gemello/gemello/device/resource"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/sql/pipelinefile"
 )
 
@@ -93,7 +94,7 @@ func (p *Plan) Refusals(allowLoss []string) (refusals []error) {
 			refusals = append(refusals, fmt.Errorf("you cannot change the %s: %w", s.Title(), s.denied))
 		}
 		if len(s.Losses) > 0 && !slices.Contains(allowLoss, s.ID()) {
-			refusals = append(refusals, fmt.Errorf("%s: %s; to accept this, add --allow-loss %s", s.Title(), strings.Join(s.Losses, "; "), s.ID()))
+			refusals = append(refusals, fmt.Errorf("%s: %s; to accept this, add --allow-loss %s", s.Title(), strings.Join(s.Losses, "; "), shellword.Quote(s.ID())))
 		}
 		if name := p.folder.misplaced(s.Name); s.item == nil && name != "" {
 			refusals = append(refusals, fmt.Errorf("the %s is not pruned, because the ignored file %s seems to define it; move, rename or delete the file", s.Title(), name))

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/gemello/gemello/internal/shellword"
 )
 
 // minBegan is the number of devices that must have begun before the failure limit is checked
@@ -208,14 +210,15 @@ func CheckResume(c *Campaign, parts []Part, haltAbove *float64) (Change, error) 
 		return Change{}, overLimit(c, total, limit)
 	}
 	if c.Cause == CauseHalf && limit == c.HaltAbove {
-		return Change{}, refuse("campaign %s would halt again (%s); to continue anyway, run gemello campaign next %[1]s", c.ID, c.Reason)
+		return Change{}, refuse("campaign %s would halt again (%s); to continue anyway, run %s", c.ID, c.Reason, shellword.Gemello("campaign", "next").Operands(c.ID))
 	}
 	return resume, nil
 }
 
 func overLimit(c *Campaign, total Counts, limit float64) error {
 	needed := (total.Failed*100 + total.Began() - 1) / total.Began()
-	return refuse("campaign %s cannot continue: %s; cancel it, or raise the limit with gemello campaign resume %[1]s --halt-above %[3]d", c.ID, failureText(total, limit), needed)
+	return refuse("campaign %s cannot continue: %s; cancel it, or raise the limit with %s", c.ID, failureText(total, limit),
+		shellword.Gemello("campaign", "resume").Operands(c.ID).With("--halt-above", fmt.Sprint(needed)))
 }
 
 func change(c *Campaign, action string) Decision {

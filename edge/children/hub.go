@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/https"
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/internal/turns"
 )
 
@@ -235,7 +236,8 @@ func (h *Hub) explain(ctx context.Context, ref device.Ref, wasOnline bool, err e
 	case ref.Module != "":
 		return ingest.NamingOther(fmt.Errorf("%w: %s is not a module of gateway %s or of one of its children; create the module on the hub, and retry in a minute", ingest.ErrUnauthorized, ref, h.o.DeviceID))
 	}
-	return ingest.NamingOther(fmt.Errorf("%w: %s is not a child of gateway %s; create it on the hub with gemello device create %[2]s --parent %[3]s, and retry in a minute", ingest.ErrUnauthorized, ref, h.o.DeviceID))
+	return ingest.NamingOther(fmt.Errorf("%w: %s is not a child of gateway %s; create it on the hub with %s, and retry in a minute", ingest.ErrUnauthorized, ref, h.o.DeviceID,
+		shellword.Gemello("device", "create").Operands(ref.Device).With("--parent", h.o.DeviceID)))
 }
 
 func refOf(c ingest.Credentials) device.Ref {

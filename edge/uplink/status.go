@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/shellword"
 )
 
 // Cause classifies why a gateway is not connected. It is also a metric label.
@@ -85,7 +86,7 @@ func (c *Client) explain(err error) (Cause, string) {
 	case errors.Is(err, ErrTakenOver):
 		return CauseReplaced, "stop the other gateway or client that uses the connection string of " + id
 	case errors.Is(err, ingest.ErrUnauthorized):
-		return CauseRefused, "check on the hub that " + id + " exists and is enabled, and compare the connection string with gemello connection-string --device " + id
+		return CauseRefused, "check on the hub that " + id + " exists and is enabled, and compare the connection string with " + shellword.Gemello("connection-string", "--device", id).String()
 	case errors.Is(err, errProxy), errors.As(err, &op) && op.Op == "proxyconnect":
 		return CauseProxy, "check HTTPS_PROXY, that the proxy allows CONNECT to the hub's host and port, and that the hub is running"
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:

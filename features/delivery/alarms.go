@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/delivery/sinkapi"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
 )
@@ -111,7 +112,7 @@ func (m *Manager) alarmSinkProblems(ctx context.Context, names []string) map[str
 	for _, s := range m.List(ctx, func(name, _ string) bool { return slices.Contains(names, name) }) {
 		switch {
 		case s.State == sinkapi.Paused:
-			problems[s.Name] = fmt.Sprintf("notifications are not delivered, because the sink %[1]s is paused; run gemello sink resume %[1]s", s.Name)
+			problems[s.Name] = fmt.Sprintf("notifications are not delivered, because the sink %s is paused; run %s", s.Name, shellword.Gemello("sink", "resume").Operands(s.Name))
 		case s.Cause != "":
 			problems[s.Name] = fmt.Sprintf("notifications are not delivered, because the sink %s is in the state %s: %s", s.Name, s.State, s.Cause)
 		case s.Warning != "":

@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/delivery/sinkapi"
 	"github.com/gemello/gemello/hub/claims"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks"
@@ -137,7 +138,7 @@ func (m *Manager) check(ctx context.Context, c *change, sink sinks.Sink) error {
 		return invalidf("sink %s was not saved, because its destination (%s) failed the check: %v", c.Name, c.Destination(), err)
 	}
 	if c.Registry != "" && c.Registry != c.current.Registry {
-		c.notef("the sink first contacts the registry when it has a row to deliver; gemello sink show %s then reports any problem", c.Name)
+		c.notef("the sink first contacts the registry when it has a row to deliver; %s then reports any problem", shellword.Gemello("sink", "show").Operands(c.Name))
 	}
 	if c.S3SessionToken != "" {
 		c.notef("the S3 key is temporary; when the key expires, the sink waits until you apply it again with a new key")
@@ -440,7 +441,7 @@ func (c *change) describe(inFolder bool) {
 		c.notef("the posts no longer have the headers of --headers; the stored headers are kept only while the URL stays the same")
 	}
 	if c.stored.Paused {
-		c.notef("the sink is paused; run gemello sink resume %s to continue", c.Name)
+		c.notef("the sink is paused; run %s to continue", shellword.Gemello("sink", "resume").Operands(c.Name))
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/delivery/sinkapi"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
 )
@@ -28,7 +29,7 @@ func (m *Manager) Retry(ctx context.Context, name string, by device.Audit) error
 		case s.Kind == definition.KindMQTT:
 			refusal = invalidf("sink %s publishes MQTT messages, which cannot be retried, because a late message could undo a newer one; write a new row to topic %s instead", name, s.Definition.Topic)
 		case s.Paused:
-			refusal = fmt.Errorf("%w: sink '%s' is paused; run gemello sink resume %[2]s first", rest.ErrConflict, name)
+			refusal = fmt.Errorf("%w: sink '%s' is paused; run %s first", rest.ErrConflict, name, shellword.Gemello("sink", "resume").Operands(name))
 		case slices.ContainsFunc(reports[name], func(r nodeReport) bool { return r.Process == "" }):
 			refusal = fmt.Errorf("%w: some nodes run a release that cannot retry dead letters; finish the upgrade first", rest.ErrConflict)
 		default:
@@ -92,7 +93,7 @@ func rejectionWarning(s *sinkapi.Status, r *sinks.Rejections) string {
 		return ""
 	}
 	typical := r.Typical()
-	remedy := fmt.Sprintf("%s, and then run gemello sink retry %s", cmp.Or(typical.Remedy, "repair the destination or the sink's options"), s.Name)
+	remedy := fmt.Sprintf("%s, and then run %s", cmp.Or(typical.Remedy, "repair the destination or the sink's options"), shellword.Gemello("sink", "retry").Operands(s.Name))
 	switch s.Kind {
 	case definition.KindAction:
 		remedy = "check the devices and the query that writes topic " + s.Topic

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/sinks/definition"
 	"github.com/gemello/gemello/sql"
 )
@@ -47,7 +48,7 @@ func versionAdvice(kind string, q *sql.Query) string {
 // keyAdvice says how a PostgreSQL sink gets a key for the rows of a query.
 func keyAdvice(q *sql.Query) string {
 	if key := q.RowKey(); key != nil {
-		return fmt.Sprintf("add --key %s, so that the new version replaces the row in the table", strings.Join(key, ","))
+		return fmt.Sprintf("add --key %s, so that the new version replaces the row in the table", shellword.Quote(strings.Join(key, ",")))
 	}
 	return "select System.Timestamp() and the GROUP BY expressions in the query, and name these columns with --key"
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/delivery/sinkapi"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/sinks"
 )
 
@@ -54,7 +55,7 @@ func (m *Manager) Test(ctx context.Context, name string, by device.Audit) (out s
 		out.Notes = append(out.Notes, "no alarm rule notifies this sink yet; add --notify "+name+" to gemello alarm apply")
 	}
 	if s.Paused {
-		out.Notes = append(out.Notes, "the sink is paused; run gemello sink resume "+name+" to continue")
+		out.Notes = append(out.Notes, "the sink is paused; run "+shellword.Gemello("sink", "resume").Operands(name).String()+" to continue")
 	}
 	return out, nil
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/delivery/sinkapi"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
 )
@@ -134,13 +135,13 @@ func incompleteWarning(topic string, s *sinks.Status, now time.Time) string {
 		return ""
 	}
 	return fmt.Sprintf("the destination may have wrong values, because a pipeline computed rows without some of its input (%d so far, most recently at %s); "+
-		"gemello tail %s --from start shows those rows with the header %s", s.Incomplete, s.IncompleteAt.UTC().Format(time.RFC3339), topic, device.HeaderIncomplete)
+		"%s shows those rows with the header %s", s.Incomplete, s.IncompleteAt.UTC().Format(time.RFC3339), shellword.Gemello("tail").Operands(topic).With("--from", "start"), device.HeaderIncomplete)
 }
 
 func lossWarning(s *sinkapi.Status) string {
 	if s.Lost == 0 {
 		return ""
 	}
-	return fmt.Sprintf("retention deleted up to %d records of topic %s before they were delivered, most recently at %s (gemello sink resume %s on the running sink acknowledges the loss)",
-		s.Lost, s.Topic, s.LostAt.Format(time.RFC3339), s.Name)
+	return fmt.Sprintf("retention deleted up to %d records of topic %s before they were delivered, most recently at %s (%s on the running sink acknowledges the loss)",
+		s.Lost, s.Topic, s.LostAt.Format(time.RFC3339), shellword.Gemello("sink", "resume").Operands(s.Name))
 }

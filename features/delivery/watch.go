@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/delivery/sinkapi"
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/sinks/definition"
 )
 
@@ -167,7 +168,7 @@ func (m *Manager) Components() (list []api.Component) {
 // componentOf describes the problem of a sink. The component has no cause if there is no problem.
 // A sink's errors and warnings can quote its destination, so they appear only in the detail.
 func componentOf(s *sinkapi.Status) api.Component {
-	c := api.Component{Name: "sink " + s.Name, State: api.Degraded, Since: s.Since, Detail: s.Cause, Next: "run gemello sink show " + s.Name}
+	c := api.Component{Name: "sink " + s.Name, State: api.Degraded, Since: s.Since, Detail: s.Cause, Next: "run " + shellword.Gemello("sink", "show").Operands(s.Name).String()}
 	if s.Cause != "" {
 		c.Cause = "the sink cannot deliver records"
 		c.Impact = "records wait in topic " + s.Topic + " until the sink works again, or until retention deletes them"

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/device/issuance"
 	"github.com/gemello/gemello/features/provisioning/attest"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/shellword"
 )
 
 // A registration with a certificate request is finished within its request, and only the node that has
@@ -60,7 +61,7 @@ func (g *Registrar) checkCSR(ctx context.Context, a *ingest.Applicant, p *attest
 		if e.Group {
 			command = "enrollment-group"
 		}
-		err := fmt.Errorf("%w; an admin can allow that with gemello %s update %s --issue-certificates", issuance.ErrNotEnabled, command, e.ID)
+		err := fmt.Errorf("%w; an admin can allow that with %s", issuance.ErrNotEnabled, shellword.Gemello(command, "update").Operands(e.ID).With("--issue-certificates"))
 		g.note(a, resultRefused, reasonNoCertificate, err.Error())
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/internal/shellword"
 )
 
 // How long a condition must last before it is reported.
@@ -178,7 +179,7 @@ func (w *Watch) logChange(n *watchedNode, state string, restarted bool) {
 
 // ForgetAdvice tells an operator what to do about a node that is gone.
 func ForgetAdvice(node string) string {
-	return fmt.Sprintf("start the node again, or if it is permanently gone, run: gemello node forget %s", node)
+	return fmt.Sprintf("start the node again, or if it is permanently gone, run: %s", shellword.Gemello("node", "forget").Operands(node))
 }
 
 func (w *Watch) observePartitions(o *actors.Outlook, now time.Time) {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
 )
@@ -28,7 +29,7 @@ func (p Pipelines) rereadWarnings(ctx context.Context, d pipeline.Definition, fr
 	until, remedy := time.UnixMilli(changed.ToMillis()), `"gemello sql" has the new readings`
 	if plan, err := sql.RepairPlanOf(queries); err == nil {
 		first := time.UnixMilli(max(changed.FromMillis(), from.UnixMilli()) - 1).UTC().Format(time.RFC3339)
-		remedy = fmt.Sprintf(`to correct the rows of the applied pipeline, run "gemello pipeline repair %s --from %s"`, d.Name, first)
+		remedy = fmt.Sprintf(`to correct the rows of the applied pipeline, run "%s"`, shellword.Gemello("pipeline", "repair").Operands(d.Name).With("--from", first))
 		from = from.Add(-plan.Reach().Duration())
 	}
 	kept, err := p.Past.Keeps(ctx, sql.DevicesSource)

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/duration"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
@@ -71,7 +72,7 @@ func shortfallOf(topic string, kept pastsql.Kept, repair, reach windows.Tick) sh
 		return shortfall{}
 	}
 	enough := fmt.Sprintf("%dd", (repair+reach)/windows.Day+1)
-	records, remedy := "the records of topic "+topic, fmt.Sprintf(`run "gemello topic set %s --retention %s"`, topic, enough)
+	records, remedy := "the records of topic "+topic, fmt.Sprintf(`run "%s"`, shellword.Gemello("topic", "set").Operands(topic).With("--retention", enough))
 	if topic == sql.DevicesSource {
 		records, remedy = "the messages of devices", "set history.keep to "+enough
 		if kept.History == 0 {

@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/group"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -108,7 +109,7 @@ type BrokenError struct {
 }
 
 func (e *BrokenError) Error() string {
-	return fmt.Sprintf("%v: the hub cannot tell which rows of topic %s belong to your group; ask an admin to run 'gemello topic show %[2]s'", rest.ErrForbidden, e.Topic)
+	return fmt.Sprintf("%v: the hub cannot tell which rows of topic %s belong to your group; ask an admin to run '%s'", rest.ErrForbidden, e.Topic, shellword.Gemello("topic", "show").Operands(e.Topic))
 }
 
 func (e *BrokenError) Unwrap() error { return rest.ErrForbidden }

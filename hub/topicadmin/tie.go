@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/api/topicapi"
 	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/hub/ties"
+	"github.com/gemello/gemello/internal/shellword"
 )
 
 // checkTie returns why a topic must not get a value of [topicapi.Change.Tie], or nil.
@@ -41,6 +42,6 @@ func (m *Manager) noteTie(ctx context.Context, d *topicapi.Detail) error {
 		return err
 	}
 
-	d.NoteOnPipelines(fmt.Sprintf("Limited users cannot read the rows of their groups, because %s. If the tie is right, run 'gemello topic set %s --tie %s'.", broken.Reason, d.Topic, d.Tie))
+	d.NoteOnPipelines(fmt.Sprintf("Limited users cannot read the rows of their groups, because %s. If the tie is right, run '%s'.", broken.Reason, shellword.Gemello("topic", "set").Operands(d.Topic).With("--tie", d.Tie)))
 	return nil
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/cmd/gemello/root"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/test/lives/model"
 )
 
@@ -41,7 +42,7 @@ func (c command) reading(stdin string) command {
 func (c command) String() string {
 	line := "gemello"
 	for _, arg := range c.args {
-		line += " " + cli.ShellQuote(arg)
+		line += " " + shellword.Quote(arg)
 	}
 	if c.stdin != "" {
 		line += " <<'END'\n" + strings.TrimSpace(c.stdin) + "\nEND"

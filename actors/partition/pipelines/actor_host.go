@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/actor"
 	"github.com/gemello/gemello/sql/jsontext"
@@ -142,7 +143,7 @@ func (a *actorHost) Call(call *sql.UserCall) error {
 	if runaway, ok := errors.AsType[*sql.Runaway](err); ok && p.halted() {
 		cause := fmt.Sprintf("%s %s for the key %.200s at %s", a.op.Function, runaway.Reason, jsontext.AppendValue(nil, &call.Actor.Key), call.Clock)
 		if p.interrupt == nil {
-			cause += "; fix the code and apply the pipeline, or send that input to the dead-letter topic with: gemello pipeline resume " + p.def.Name
+			cause += "; fix the code and apply the pipeline, or send that input to the dead-letter topic with: " + shellword.Gemello("pipeline", "resume").Operands(p.def.Name).String()
 		}
 		return p.calls.halt(cause)
 	}

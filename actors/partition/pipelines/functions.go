@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/execution"
 	"github.com/gemello/gemello/windows"
@@ -282,7 +283,7 @@ func (c *Core) endStep(position int64, isRecord bool) error {
 
 func (c *Core) suspendRunaway(p *pipeline, position int64, isRecord bool) error {
 	cause := p.calls.step.cause + " while closing a window"
-	advice := "; fix the function, or send that input to the dead-letter topic with: gemello pipeline resume " + p.def.Name
+	advice := "; fix the function, or send that input to the dead-letter topic with: " + shellword.Gemello("pipeline", "resume").Operands(p.def.Name).String()
 	if p.calls.step.explained {
 		cause, advice = p.calls.step.cause, ""
 	} else if isRecord && !c.o.Merges {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
 )
@@ -80,7 +81,7 @@ func beyondRepair(d *pipelines.Definition, queries []*sql.Query) []string {
 
 	warning := fmt.Sprintf("pipeline %s cannot be repaired, so it keeps any rows that it has computed from the old readings", d.Name)
 	if len(d.Actors.Map()) > 0 {
-		warning += fmt.Sprintf("; its actors also keep their state, which you can correct with 'gemello pipeline state %s --set FILE'", d.Name)
+		warning += fmt.Sprintf("; its actors also keep their state, which you can correct with '%s'", shellword.Gemello("pipeline", "state").Operands(d.Name).With("--set", "FILE"))
 	}
 	return []string{warning}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
@@ -111,8 +112,8 @@ func stateRemedy(d *pipelines.Definition) string {
 	if d.Messages { // a deployment has no flag --restart
 		return "to start without state, give the module another name"
 	}
-	return fmt.Sprintf(`to start without state, apply the pipeline with --restart; to keep the state, first save it with "gemello pipeline state %s --json", and load it afterwards with --set; `+
-		"a restart drops the rows that are waiting for an actor, so before you save the state, pause the input until the watermark has passed the last record", d.Name)
+	return fmt.Sprintf(`to start without state, apply the pipeline with --restart; to keep the state, first save it with "%s", and load it afterwards with --set; `+
+		"a restart drops the rows that are waiting for an actor, so before you save the state, pause the input until the watermark has passed the last record", shellword.Gemello("pipeline", "state").Operands(d.Name).With("--json"))
 }
 
 // missingActor returns the name of an actor of a stored pipeline that the queries lack, or "".

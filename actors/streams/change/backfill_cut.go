@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/actors/streams/reach"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
@@ -171,5 +172,5 @@ func (ed *Editor) shortLogWarning(d *pipelines.Definition, how How) string {
 	if err := ed.catalog.ObstacleToRepair(d); err != nil {
 		return fmt.Sprintf(`%s; "gemello pipeline repair" cannot compute the rows from the history, because %v`, text, err)
 	}
-	return fmt.Sprintf(`%s; to compute the rows from the history, run "gemello pipeline repair %s --from %s"`, text, d.Name, from)
+	return fmt.Sprintf(`%s; to compute the rows from the history, run "%s"`, text, shellword.Gemello("pipeline", "repair").Operands(d.Name).With("--from", from))
 }

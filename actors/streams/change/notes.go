@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/actors/streams/reach"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
@@ -254,8 +255,9 @@ func outdatedAdvice(name string, notes []settings.Note) []string {
 		return nil
 	}
 
-	return []string{fmt.Sprintf("the past rows of %s are outdated now; run 'gemello pipeline repair %s' to compute them again, "+
-		"or 'gemello pipeline repair %[2]s --accept' to keep them", strings.Join(topics, ", "), name)}
+	repair := shellword.Gemello("pipeline", "repair").Operands(name)
+	return []string{fmt.Sprintf("the past rows of %s are outdated now; run '%s' to compute them again, "+
+		"or '%s' to keep them", strings.Join(topics, ", "), repair, repair.With("--accept"))}
 }
 
 // noteRestores notes the windows for which a pipeline that starts in the past lacks input, because a restore has lost it.

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/internal/duration"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
@@ -40,7 +41,7 @@ func (ins *Inspector) retentionWarnings(ctx context.Context, queries []*sql.Quer
 // retentionWarning returns the text for a topic whose retention is shorter than the span of its windows.
 func (ins *Inspector) retentionWarning(topic string, span, retention windows.Tick) string {
 	enough := fmt.Sprintf("%dd", span/windows.Day+2) // with room for late records and clock changes
-	remedy := fmt.Sprintf(`run "gemello topic set %s --retention %s"`, topic, enough)
+	remedy := fmt.Sprintf(`run "%s"`, shellword.Gemello("topic", "set").Operands(topic).With("--retention", enough))
 	if topic == ins.Topics.DeviceLog {
 		remedy = "set log.retention to " + enough
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/internal/plural"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
@@ -60,7 +61,7 @@ func (ins *Inspector) findRow(ctx context.Context, w *pipelines.Why, q *sql.Quer
 
 	case err != nil:
 		// The row may be among the records that were not read.
-		w.Text += fmt.Sprintf("The search for the row did not finish: %v. To look for the row yourself, run: gemello tail --from start -- %s\n", err, topic)
+		w.Text += fmt.Sprintf("The search for the row did not finish: %v. To look for the row yourself, run: %s\n", err, shellword.Gemello("tail", "--from", "start").Operands(topic))
 
 	default:
 		w.Text = missingRowText(q, part, key) + w.Text

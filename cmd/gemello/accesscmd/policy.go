@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/shellword"
 )
 
 func NewPolicyCmd(a *cli.App) *cobra.Command {
@@ -109,7 +110,7 @@ func putPolicy(f *cli.AdminFlags, cmd *cobra.Command, name string, header http.H
 		if f.JSON {
 			return f.PrintRaw(raw)
 		}
-		_, err := fmt.Fprintf(f.App.Stdout, "%s policy %s; to get its connection string, run: gemello policy show-connection-string%s %s\n", done, name, f.SameNode(cmd), cli.ShellOperand(name))
+		_, err := fmt.Fprintf(f.App.Stdout, "%s policy %s; to get its connection string, run: %s\n", done, name, f.OnSameNode(shellword.Gemello("policy", "show-connection-string")).Operands(name))
 		return err
 	})
 }
@@ -144,7 +145,8 @@ func newPolicyRotateCmd(a *cli.App) *cobra.Command {
 
 		call := cli.Call{Method: http.MethodPost, Path: policyPath(args[0]) + "/regenerate", Body: map[string]string{"key": *slot}}
 		return f.CallAndPrint(call, func() error {
-			_, err := fmt.Fprintf(a.Stdout, "policy %s has a new %s key; to get the new connection string, run: gemello policy show-connection-string --key %s%s %s\n", args[0], *slot, *slot, f.SameNode(cmd), cli.ShellOperand(args[0]))
+			_, err := fmt.Fprintf(a.Stdout, "policy %s has a new %s key; to get the new connection string, run: %s\n", args[0], *slot,
+				f.OnSameNode(shellword.Gemello("policy", "show-connection-string", "--key", *slot)).Operands(args[0]))
 			return err
 		})
 	}

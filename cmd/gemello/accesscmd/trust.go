@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
+	"github.com/gemello/gemello/internal/shellword"
 )
 
 func NewTrustCmd(a *cli.App) *cobra.Command {
@@ -59,7 +60,7 @@ type trustStep struct {
 
 // trustSteps lists what each SDK and system needs; ca is an absolute path.
 func trustSteps(ca string) []trustStep {
-	q := cli.ShellQuote(ca)
+	q := shellword.Quote(ca)
 	name := "gemello-ca"
 	return []trustStep{
 		{"Node.js (azure-iot-device, azure-iothub)", []string{

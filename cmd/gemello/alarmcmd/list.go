@@ -22,6 +22,7 @@ import (
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/pasttime"
 	"github.com/gemello/gemello/internal/printable"
+	"github.com/gemello/gemello/internal/shellword"
 )
 
 // alarmFilter holds the flags that "alarm list" and "alarm events" share.
@@ -134,7 +135,7 @@ func newAlarmEventsCmd(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "events", Short: "List when alarms were raised, acknowledged and cleared", Args: cobra.NoArgs,
 		Long: "List the newest changes of alarms, oldest first. With --json, the command prints one JSON object per line for each change.\n\n" +
-			"The changes are the rows of the topic " + alarm.DefaultEventsTopic + ". To follow them as they happen, run gemello tail " + alarm.DefaultEventsTopic + ".",
+			"The changes are the rows of the topic " + alarm.DefaultEventsTopic + ". To follow them as they happen, run " + shellword.Gemello("tail", alarm.DefaultEventsTopic).String() + ".",
 		Example: "gemello alarm events\n" +
 			"gemello alarm events --rule too-hot --device sensor-1 --from 7d",
 		Annotations: cli.ReadOnly(),
@@ -150,8 +151,8 @@ func newAlarmEventsCmd(a *cli.App) *cobra.Command {
 			return err
 		}
 		if *limit < 1 || *limit > alarmapi.MaxEvents {
-			return config.Usagef("alarm events: invalid value \"%d\" for --limit; use 1 to %d, or read all events with gemello tail %s --from %s",
-				*limit, alarmapi.MaxEvents, alarm.DefaultEventsTopic, pasttime.Start)
+			return config.Usagef("alarm events: invalid value \"%d\" for --limit; use 1 to %d, or read all events with %s",
+				*limit, alarmapi.MaxEvents, f.OnSameNode(shellword.Gemello("tail", alarm.DefaultEventsTopic, "--from", pasttime.Start)))
 		}
 		q := url.Values{"rule": {filter.rule}, "key": {filter.key}, "device": filter.devices, "from": {span.From}, "to": {span.To}, "limit": {strconv.Itoa(*limit)}}
 		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {

@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/printable"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/internal/warning"
 )
@@ -61,6 +62,16 @@ func (f *AdminFlags) SameNode(cmd *cobra.Command) string {
 		}
 	}
 	return b.String()
+}
+
+// OnSameNode adds to an advised command the flags by which this command has found its node.
+func (f *AdminFlags) OnSameNode(c shellword.Command) shellword.Command {
+	for _, name := range []string{"data", "admin", "token-file", "ca"} {
+		if flag := f.Cmd.Flags().Lookup(name); flag.Changed {
+			c = c.With("--"+name, flag.Value.String())
+		}
+	}
+	return c
 }
 
 func (f *AdminFlags) defaultData() string {

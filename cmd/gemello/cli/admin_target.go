@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/cmd/gemello/cli/logins"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/internal/sockets"
 	"github.com/gemello/gemello/internal/textfile"
 )
@@ -101,7 +102,7 @@ func (f *AdminFlags) selectLogin() error {
 func AdminFlagsOf(all []logins.Login) string {
 	var flags []string
 	for _, l := range all {
-		flags = append(flags, "--admin "+ShellQuote(l.URL))
+		flags = append(flags, "--admin "+shellword.Quote(l.URL))
 	}
 	return strings.Join(flags, " or ")
 }

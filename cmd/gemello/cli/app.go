@@ -9,6 +9,7 @@ import (
 	"os/signal"
 	"syscall"
 
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/internal/sockets"
 )
 
@@ -52,16 +53,19 @@ func (a *App) Interruptible(ctx context.Context) (context.Context, context.Cance
 	return ctx, stop
 }
 
-// SelfCommand is how a shell calls this program: by its name when that leads
-// here, else as it was called.
-func SelfCommand() string {
+// SelfCommand is how a shell calls this program.
+func SelfCommand() string { return Self().String() }
+
+// Self returns the command that runs this program with some arguments. It calls the program by its name
+// when that leads here, else as it was called.
+func Self(arguments ...string) shellword.Command {
 	const name = "gemello"
 	if found, err := exec.LookPath(name); err == nil {
 		a, errA := os.Stat(found)
 		b, errB := os.Stat(os.Args[0])
 		if errB != nil || errA == nil && os.SameFile(a, b) {
-			return name
+			return shellword.Gemello(arguments...)
 		}
 	}
-	return ShellQuote(os.Args[0])
+	return shellword.Command{os.Args[0]}.With(arguments...)
 }

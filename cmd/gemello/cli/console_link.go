@@ -42,8 +42,8 @@ func PrintConsoleLink(ctx context.Context, w io.Writer, info *datadir.RunInfo, l
 		defer c.Close()
 		var link *consoleLink
 		if link, err = c.ConsoleLink(ctx); err == nil {
-			fmt.Fprintf(w, "%s\nOpen this link to sign in to the web console. It works once and expires in ten minutes. For a new link, run: %s console --data %s\n",
-				link.URL, SelfCommand(), ShellQuote(filepath.Dir(info.TokenFile)))
+			fmt.Fprintf(w, "%s\nOpen this link to sign in to the web console. It works once and expires in ten minutes. For a new link, run: %s\n",
+				link.URL, Self("console", "--data", filepath.Dir(info.TokenFile)))
 			return
 		}
 	}

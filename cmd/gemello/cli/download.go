@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/printable"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/sinks/encode"
 )
 
@@ -50,7 +51,7 @@ func FileFormat(flag, output string) (string, error) {
 // Check returns an error if the download would write binary data to a terminal.
 func (d *Download) Check(a *App) error {
 	if _, terminal := a.dataOutput(); terminal && d.Output == "-" && d.Format == string(encode.Parquet) {
-		return config.Usagef("Parquet is a binary format; write it to a file with --output %s", ShellQuote(d.Name+".parquet"))
+		return config.Usagef("Parquet is a binary format; write it to a file with --output %s", shellword.Quote(d.Name+".parquet"))
 	}
 	return nil
 }

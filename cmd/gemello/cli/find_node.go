@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/nodelist"
+	"github.com/gemello/gemello/internal/shellword"
 )
 
 const ReadOnlyAnnotation = "read-only"
@@ -58,7 +59,7 @@ func (f *AdminFlags) FindNode() (*datadir.RunInfo, error) {
 			what = "a node of the running demo"
 		}
 		if !f.quiet {
-			fmt.Fprintf(f.App.Stderr, "gemello: using %s (--data %s)\n", what, ShellQuote(f.Data))
+			fmt.Fprintf(f.App.Stderr, "gemello: using %s (--data %s)\n", what, shellword.Quote(f.Data))
 		}
 		return datadir.ReadRunInfo(f.Data)
 	}
@@ -94,7 +95,7 @@ func dataFlags(nodes []nodelist.Node) string {
 	const shown = 10
 	var flags []string
 	for _, n := range nodes[:min(len(nodes), shown)] {
-		flags = append(flags, fmt.Sprintf("--data %s (hub %s, process %d)", ShellQuote(n.Data), n.Hub, n.PID))
+		flags = append(flags, fmt.Sprintf("--data %s (hub %s, process %d)", shellword.Quote(n.Data), n.Hub, n.PID))
 	}
 	text := strings.Join(flags, " or ")
 	if more := len(nodes) - shown; more > 0 {

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/cmd/gemello/cmdtest"
 	"github.com/gemello/gemello/internal/nodelist"
+	"github.com/gemello/gemello/internal/shellword"
 )
 
 // changingCommands are the commands that talk to a node and are not read-only.
@@ -30,7 +31,7 @@ var changingCommands = []string{
 	"sink apply", "sink delete", "sink pause", "sink resume", "sink retry", "sink test", "topic create", "topic delete", "topic set", "twin patch",
 	"mqtt copy", "mqtt logins delete", "mqtt logins import", "mqtt logins set", "mqtt sensors preset",
 	"mqtt clear", "mqtt disconnect", "mqtt publish", "problems dismiss", "problems restore",
-	"mqtt allow", "mqtt revoke", "mqtt sensors apply", "mqtt sensors assign", "mqtt sensors delete", "mqtt sensors unassign",
+	"mqtt allow", "mqtt revoke", "mqtt sensors apply", "mqtt sensors assign", "mqtt sensors delete", "mqtt sensors move", "mqtt sensors unassign",
 	"device set", "device withdraw", "history delete", "history import", "history imports undo", "sql cancel", "type apply", "type delete", "type reread",
 	"history correct", "history corrections undo", "history void",
 	"login", "logout", "schema-registry apply", "schema-registry delete",
@@ -72,7 +73,7 @@ func TestOnlyReadingCommandsUseTheOnlyRunningNode(t *testing.T) {
 	cmdtest.WantOneLine(t, code, cli.ExitUsage, stdout, stderr, "gemello serve")
 
 	f := listedAdmin(t, s, "")
-	flag := "--data " + cli.ShellQuote(f.Data)
+	flag := "--data " + shellword.Quote(f.Data)
 	code, stdout, stderr = s.Run(t, "topic", "list", "--json")
 	if code != cli.ExitDone || !strings.HasPrefix(stdout, "[") || stderr != "gemello: using the only running node ("+flag+")\n" {
 		t.Errorf("code %d, stdout %q, stderr %q", code, stdout, stderr)
@@ -103,7 +104,7 @@ func TestAnExplicitDataDirectoryIsNeverReplaced(t *testing.T) {
 		t.Fatal(err)
 	}
 	code, stdout, stderr = s.Run(t, "topic", "list")
-	cmdtest.WantOneLine(t, code, cli.ExitUsage, stdout, stderr, "default data directory", "--data "+cli.ShellQuote(f.Data))
+	cmdtest.WantOneLine(t, code, cli.ExitUsage, stdout, stderr, "default data directory", "--data "+shellword.Quote(f.Data))
 	if len(f.Calls) != 0 {
 		t.Errorf("the node received %q", f.Calls)
 	}
@@ -115,7 +116,7 @@ func TestSeveralNodesAreListedUnlessTheyAreOneDemo(t *testing.T) {
 		a, b := listedAdmin(t, s, demos[0]), listedAdmin(t, s, demos[1])
 		code, stdout, stderr := s.Run(t, "topic", "list")
 		if demos[1] != "/demo" {
-			cmdtest.WantOneLine(t, code, cli.ExitUsage, stdout, stderr, "2 nodes are running", "--data "+cli.ShellQuote(a.Data), "--data "+cli.ShellQuote(b.Data))
+			cmdtest.WantOneLine(t, code, cli.ExitUsage, stdout, stderr, "2 nodes are running", "--data "+shellword.Quote(a.Data), "--data "+shellword.Quote(b.Data))
 		} else if code != cli.ExitDone || !strings.Contains(stderr, "using a node of the running demo") {
 			t.Errorf("one demo: code %d, stderr %q", code, stderr)
 		}

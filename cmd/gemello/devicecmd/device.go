@@ -97,10 +97,10 @@ func newDeviceCreateCmd(a *cli.App) *cobra.Command {
 		if reason != "" {
 			body["statusReason"] = reason
 		}
-		name, option := args[0], ""
+		name, next := args[0], cli.Self("connection-string", "--device", args[0])
 		if module != "" {
 			body = map[string]any{"deviceId": args[0], "moduleId": module, "managedBy": managedBy, "authentication": auth}
-			name, option = name+"/"+module, " --module "+cli.ShellQuote(module)
+			name, next = name+"/"+module, next.With("--module", module)
 		}
 		var twin map[string]any
 		if fs.Changed("tags") {
@@ -115,13 +115,13 @@ func newDeviceCreateCmd(a *cli.App) *cobra.Command {
 		}
 		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
 			if parent != "" {
-				scope, err := scopeOfParent(ctx, c, parent)
+				scope, err := scopeOfParent(ctx, f, c, parent)
 				if err != nil {
 					return err
 				}
 				body["parentScopes"] = []string{scope}
 				if !edge {
-					option = " --gateway GATEWAY_HOSTNAME"
+					next = next.With("--gateway", "GATEWAY_HOSTNAME")
 				}
 			}
 			var made json.RawMessage
@@ -131,7 +131,7 @@ func newDeviceCreateCmd(a *cli.App) *cobra.Command {
 			if f.JSON {
 				return f.PrintRaw(made)
 			}
-			_, err := fmt.Fprintf(a.Stdout, "created %s; to get its connection string, run: %s connection-string --device %s%s%s\n", name, cli.SelfCommand(), cli.ShellQuote(args[0]), option, f.SameNode(cmd))
+			_, err := fmt.Fprintf(a.Stdout, "created %s; to get its connection string, run: %s\n", name, f.OnSameNode(next))
 			return err
 		})
 	}
@@ -347,12 +347,12 @@ func printModules(ctx context.Context, f *cli.AdminFlags, c *cli.AdminClient, id
 }
 
 // scopeOfParent returns the scope that makes a device the child of an edge device.
-func scopeOfParent(ctx context.Context, c *cli.AdminClient, id string) (string, error) {
+func scopeOfParent(ctx context.Context, f *cli.AdminFlags, c *cli.AdminClient, id string) (string, error) {
 	var parent cli.DeviceSummary
 	err := c.Call(ctx, "GET", cli.DevicePath(id), nil, nil, nil, &parent)
 	switch {
 	case client.StatusOf(err) == http.StatusNotFound:
-		return "", config.Usagef("device create: the parent %q does not exist; create it with: %s device create %s --edge", id, cli.SelfCommand(), cli.ShellQuote(id))
+		return "", config.Usagef("device create: the parent %q does not exist; create it with: %s", id, f.OnSameNode(cli.Self("device", "create").Operands(id).With("--edge")))
 	case err == nil && !parent.Capabilities.IoTEdge:
 		return "", config.Usagef("device create: the parent %q is not an edge device; name a device that was created with --edge", id)
 	}

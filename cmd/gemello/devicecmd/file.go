@@ -17,6 +17,7 @@ import (
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
+	"github.com/gemello/gemello/internal/shellword"
 )
 
 func NewFileCmd(a *cli.App) *cobra.Command {
@@ -208,7 +209,7 @@ func newFileRotateKeyCmd(a *cli.App) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		call := cli.Call{Method: http.MethodPost, Path: "/files-key/regenerate", JSON: map[string]bool{"rotated": true}}
 		return f.CallAndPrint(call, func() error {
-			_, err := fmt.Fprintln(a.Stdout, "replaced the storage account key; to get the new connection string, run: gemello connection-string --files"+f.SameNode(cmd))
+			_, err := fmt.Fprintln(a.Stdout, "replaced the storage account key; to get the new connection string, run:", f.OnSameNode(shellword.Gemello("connection-string", "--files")))
 			return err
 		})
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/api/conditions"
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/shellword"
 )
 
 func NewJobCmd(a *cli.App) *cobra.Command {
@@ -142,7 +143,7 @@ func createJob(f *cli.AdminFlags, cmd *cobra.Command, id string, doc map[string]
 
 	call := cli.Call{Method: http.MethodPut, Path: jobPath(id), Body: doc}
 	return f.CallAndPrint(call, func() error {
-		_, err := fmt.Fprintf(f.App.Stdout, "created job %s; to see its progress, run: gemello job show%s %s\n", id, f.SameNode(cmd), cli.ShellOperand(id))
+		_, err := fmt.Fprintf(f.App.Stdout, "created job %s; to see its progress, run: %s\n", id, f.OnSameNode(shellword.Gemello("job", "show")).Operands(id))
 		return err
 	})
 }

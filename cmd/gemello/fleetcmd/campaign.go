@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/features/updates/campaignapi"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/shellword"
 )
 
 func NewCampaignCmd(a *cli.App) *cobra.Command {
@@ -91,7 +92,7 @@ func newCampaignCreateCmd(a *cli.App) *cobra.Command {
 
 		call := cli.Call{Method: http.MethodPut, Path: campaignPath(id), Body: r, Into: new(campaignapi.Campaign)}
 		return f.CallAndPrint(call, func() error {
-			_, err := fmt.Fprintf(a.Stdout, "created campaign %s; to see its progress, run: gemello campaign show%s %s\n", id, f.SameNode(cmd), cli.ShellOperand(id))
+			_, err := fmt.Fprintf(a.Stdout, "created campaign %s; to see its progress, run: %s\n", id, f.OnSameNode(shellword.Gemello("campaign", "show")).Operands(id))
 			return err
 		})
 	}
@@ -101,7 +102,7 @@ func newCampaignCreateCmd(a *cli.App) *cobra.Command {
 // newCampaignCallCmd returns the command show, or a command whose admin call has the same name.
 func newCampaignCallCmd(a *cli.App, name, short, more string) *cobra.Command {
 	cmd, f := campaignCommand(a, name, short, more)
-	cmd.Example = "gemello campaign " + name + " fw-2.0"
+	cmd.Example = shellword.Gemello("campaign", name, "fw-2.0").String()
 	if name == "show" {
 		cmd.Annotations = cli.ReadOnly()
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/printable"
+	"github.com/gemello/gemello/internal/shellword"
 )
 
 func NewConfigurationCmd(a *cli.App) *cobra.Command {
@@ -178,7 +179,7 @@ func newConfigurationPutCmd(a *cli.App, name, short string) *cobra.Command {
 			if f.JSON {
 				return f.PrintRaw(made)
 			}
-			_, err := fmt.Fprintf(a.Stdout, "%sd configuration %s; to see how many devices it applies to, run: gemello configuration show%s %s\n", name, args[0], f.SameNode(cmd), cli.ShellOperand(args[0]))
+			_, err := fmt.Fprintf(a.Stdout, "%sd configuration %s; to see how many devices it applies to, run: %s\n", name, args[0], f.OnSameNode(shellword.Gemello("configuration", "show")).Operands(args[0]))
 			return err
 		})
 	}

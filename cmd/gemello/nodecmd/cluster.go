@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/internal/printable"
+	"github.com/gemello/gemello/internal/shellword"
 )
 
 func NewClusterCmd(a *cli.App) *cobra.Command {
@@ -35,13 +36,14 @@ func NewClusterCmd(a *cli.App) *cobra.Command {
 		var s api.ClusterStatus
 		call := cli.Call{Method: http.MethodGet, Path: "/cluster", Into: &s, JSON: &s}
 		return f.CallAndPrint(call, func() error {
-			return printCluster(a.Stdout, &s)
+			return printCluster(a.Stdout, &s, f.OnSameNode(shellword.Gemello("node", "forget")))
 		})
 	}
 	return cmd
 }
 
-func printCluster(out io.Writer, s *api.ClusterStatus) error {
+// printCluster prints the tables of a cluster. forget is the command that forgets a node, without the node's name.
+func printCluster(out io.Writer, s *api.ClusterStatus, forget shellword.Command) error {
 	nodes := map[string]string{} // by process
 	w := cli.NewTable(out)
 	fmt.Fprintln(w, "NODE\tPROCESS\tADDRESS\tZONE\tWEIGHT\tPARTITIONS\tCOPIES\tLINKS\tCONNECTIONS\tSTATE")
@@ -90,7 +92,7 @@ func printCluster(out io.Writer, s *api.ClusterStatus) error {
 	if err := w.Flush(); err != nil {
 		return err
 	}
-	_, err := io.WriteString(out, clusterNotes(s))
+	_, err := io.WriteString(out, clusterNotes(s, forget))
 	return err
 }
 
@@ -104,14 +106,14 @@ func ownedBy(s *api.ClusterStatus, process string) (partitions int) {
 }
 
 // clusterNotes says what the reader of the tables has to know or do.
-func clusterNotes(s *api.ClusterStatus) string {
+func clusterNotes(s *api.ClusterStatus, forget shellword.Command) string {
 	if slices.ContainsFunc(s.Members, func(m api.ClusterMember) bool { return m.Asked && m.NoLog }) {
 		return "\nThe node you queried cannot reach the log, so the partition owners shown may be out of date.\n"
 	}
 	notes := ""
 	for _, n := range s.Absent {
 		if n.State == api.NodeGone {
-			notes += fmt.Sprintf("\n%s is gone. Restart that node or, if it is permanently lost, run: gemello node forget %s\n", printable.Text(n.Node), cli.ShellQuote(n.Node))
+			notes += fmt.Sprintf("\n%s is gone. Restart that node or, if it is permanently lost, run: %s\n", printable.Text(n.Node), forget.Operands(n.Node))
 		}
 	}
 	return notes

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/internal/shellword"
 )
 
 func TestTheClusterIsPrintedByNode(t *testing.T) {
@@ -25,7 +26,7 @@ func TestTheClusterIsPrintedByNode(t *testing.T) {
 			{Partition: 3, State: "moving"},
 			{Partition: 4, Owner: "node-x-09", State: "abandoned"},
 		},
-	})
+	}, shellword.Gemello("node", "forget"))
 	const want = `
 NODE    PROCESS  ADDRESS        ZONE  WEIGHT  PARTITIONS  COPIES  LINKS   CONNECTIONS  STATE
 node-a  01       10.0.0.1:7946  east  1       2           1       1 of 2  7            up, queried

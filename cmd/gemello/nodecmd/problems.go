@@ -19,6 +19,7 @@ import (
 	"github.com/gemello/gemello/features/problems/problemapi"
 	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/internal/printable"
+	"github.com/gemello/gemello/internal/shellword"
 )
 
 // NewProblemsCmd returns the command that lists problems, with its subcommands.
@@ -66,7 +67,7 @@ func NewProblemsCmd(a *cli.App) *cobra.Command {
 
 // newDismissalCmd returns a command that changes the dismissal of a problem. done has a verb for the problem.
 func newDismissalCmd(a *cli.App, verb, method, done string) *cobra.Command {
-	cmd := &cobra.Command{Use: verb + " ID", Args: cobra.ExactArgs(1), Example: "gemello problems " + verb + " 3fa2c1d0"}
+	cmd := &cobra.Command{Use: verb + " ID", Args: cobra.ExactArgs(1), Example: shellword.Gemello("problems", verb, "3fa2c1d0").String()}
 	f := cli.AddAdminFlags(a, cmd)
 
 	cmd.RunE = func(_ *cobra.Command, args []string) error {

@@ -21,6 +21,7 @@ import (
 	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/printable"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/internal/spelling"
 	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/sql/pipeline"
@@ -94,7 +95,7 @@ func newPipelineApplyCmd(a *cli.App) *cobra.Command {
 					effect = *effects[i]
 				}
 				if !f.JSON {
-					if err := printApplied(a, name, &p, effect); err != nil {
+					if err := printApplied(f, name, &p, effect); err != nil {
 						return err
 					}
 				}
@@ -113,7 +114,8 @@ func newPipelineApplyCmd(a *cli.App) *cobra.Command {
 }
 
 // printApplied confirms a change, and says where the pipeline starts and where its results go.
-func printApplied(a *cli.App, name string, p *pipelineapi.Pipeline, effect resource.Effect) error {
+func printApplied(f *cli.AdminFlags, name string, p *pipelineapi.Pipeline, effect resource.Effect) error {
+	a := f.App
 	if _, err := fmt.Fprintf(a.Stdout, "applied %s\n", name); err != nil {
 		return err
 	}
@@ -132,7 +134,7 @@ func printApplied(a *cli.App, name string, p *pipelineapi.Pipeline, effect resou
 		fmt.Fprintf(a.Stderr, "%s: %s\n", name, config.OneLine(start.Text))
 	}
 	for _, into := range p.Into {
-		fmt.Fprintf(a.Stderr, "%s: writes its results to the topic %s; to read them, run: gemello tail %s\n", name, printable.Text(into), cli.ShellOperand(into))
+		fmt.Fprintf(a.Stderr, "%s: writes its results to the topic %s; to read them, run: %s\n", name, printable.Text(into), f.OnSameNode(shellword.Gemello("tail").Operands(into)))
 	}
 	return nil
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/windows/reasons"
 )
 
@@ -160,7 +161,7 @@ func (c repairCommand) follow(ctx context.Context, o *repairOutcome) error {
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("cannot follow the repair: %w; to see whether it goes on, run: gemello pipeline show %s", err, cli.ShellOperand(o.Pipeline))
+		return fmt.Errorf("cannot follow the repair: %w; to see whether it goes on, run: %s", err, c.OnSameNode(shellword.Gemello("pipeline", "show").Operands(o.Pipeline)))
 	}
 
 	return cmp.Or(own.print(&o.Repair), failureOf(o))

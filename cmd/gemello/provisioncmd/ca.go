@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/features/certificates/certificateapi"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/shellword"
 )
 
 const deviceCAPath = "/device-ca"
@@ -73,7 +74,7 @@ func warnWithoutCA(ctx context.Context, f *cli.AdminFlags, cmd *cobra.Command, c
 	var list certificateapi.CAs
 	// The change has succeeded, so a failure of this request is not worth reporting.
 	if c.Call(ctx, http.MethodGet, deviceCAPath, nil, nil, nil, &list) == nil && len(list.CAs) == 0 {
-		cli.PrintWrapped(f.App.Stderr, "warning: the hub has no CA for devices, so it cannot issue certificates yet; run \"gemello ca create%s\"\n", f.SameNode(cmd))
+		cli.PrintWrapped(f.App.Stderr, "warning: the hub has no CA for devices, so it cannot issue certificates yet; run \"%s\"\n", f.OnSameNode(shellword.Gemello("ca", "create")))
 	}
 }
 
@@ -91,7 +92,7 @@ func newCAShowCmd(a *cli.App) *cobra.Command {
 		call := cli.Call{Method: http.MethodGet, Path: deviceCAPath, Into: &list}
 		return f.CallAndPrint(call, func() error {
 			if len(list.CAs) == 0 {
-				return fmt.Errorf("the hub has no CA for devices; create one with \"gemello ca create%s\"", f.SameNode(cmd))
+				return fmt.Errorf("the hub has no CA for devices; create one with \"%s\"", f.OnSameNode(shellword.Gemello("ca", "create")))
 			}
 			printCAWarnings(a, list.Warnings)
 			if !*asPEM {

@@ -98,9 +98,9 @@ func (k enrollmentCommands) create() *cobra.Command {
 			switch {
 			case edit.Certificate != nil || edit.EndorsementKey != nil:
 			case k.Group:
-				next = fmt.Sprintf("; to get a device's key, run: %s enrollment-group key%s %s REGISTRATION-ID", cli.SelfCommand(), f.SameNode(cmd), cli.ShellOperand(id))
+				next = fmt.Sprintf("; to get a device's key, run: %s", f.OnSameNode(cli.Self("enrollment-group", "key")).Operands(id, "REGISTRATION-ID"))
 			default:
-				next = fmt.Sprintf("; to get its keys, run: %s enrollment show --json%s %s", cli.SelfCommand(), f.SameNode(cmd), cli.ShellOperand(id))
+				next = fmt.Sprintf("; to get its keys, run: %s", f.OnSameNode(cli.Self("enrollment", "show", "--json")).Operands(id))
 			}
 			_, err = fmt.Fprintf(k.app.Stdout, "created %s %s%s\n", k.Noun, id, next)
 			return err

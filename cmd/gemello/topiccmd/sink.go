@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/delivery/sinkapi"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/sinks/definition"
 )
 
@@ -130,7 +131,7 @@ func completeSink(a *cli.App, d *definition.Sink, secrets *cli.SecretFlags) erro
 	case d.Alarms && d.Topic != "":
 		return config.Usagef("sink apply: --alarms takes the place of --topic; remove one of them")
 	case len(d.Email) > 0 && !d.Alarms:
-		return config.Usagef("sink apply: an e-mail sink delivers only alarms; use --alarms instead of --topic, and name the sink in a rule with gemello alarm apply --notify %s", d.Name)
+		return config.Usagef("sink apply: an e-mail sink delivers only alarms; use --alarms instead of --topic, and name the sink in a rule with %s", shellword.Gemello("alarm", "apply", "--notify", d.Name))
 	case d.Topic == "" && !d.Alarms:
 		return config.Usagef("sink apply: --topic is required, unless the sink has --alarms; run gemello topic list to see the topics")
 	case d.Kind() == "" || len(d.Email) > 0 && d.SMTP == "":
@@ -201,7 +202,7 @@ func newSinkShowCmd(a *cli.App) *cobra.Command {
 func newSinkStateCmd(a *cli.App, verb, done, short string) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: verb + " NAME", Short: short, Args: cobra.ExactArgs(1),
-		Example: "gemello sink " + verb + " warehouse",
+		Example: shellword.Gemello("sink", verb, "warehouse").String(),
 	}
 	f := cli.AddAdminFlags(a, cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/features/delivery/sinkapi"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/sinks/definition"
 )
 
@@ -33,7 +34,7 @@ func newSinkRetryCmd(a *cli.App) *cobra.Command {
 			return err
 		}
 		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			s, err := retrySink(ctx, c, path)
+			s, err := retrySink(ctx, f, c, path)
 			if err != nil {
 				return err
 			}
@@ -48,13 +49,14 @@ func newSinkRetryCmd(a *cli.App) *cobra.Command {
 }
 
 // retrySink starts a retry, and returns the sink's status when the retry has finished.
-func retrySink(ctx context.Context, c *cli.AdminClient, path string) (s sinkapi.Status, err error) {
+func retrySink(ctx context.Context, f *cli.AdminFlags, c *cli.AdminClient, path string) (s sinkapi.Status, err error) {
 	err = c.Call(ctx, http.MethodPost, path+"/retry", nil, nil, nil, &s)
 	for running := time.Now(); err == nil && s.Retry.Running() != ""; {
 		if s.Cause == "" && !s.Paused {
 			running = time.Now()
 		} else if time.Since(running) > retryStall {
-			return s, fmt.Errorf("the retry of the dead letters has not finished, because sink '%s' is in the state '%s'; the retry continues when the sink works again; see gemello sink show %[1]s", s.Name, s.State)
+			return s, fmt.Errorf("the retry of the dead letters has not finished, because sink '%s' is in the state '%s'; the retry continues when the sink works again; see %s",
+				s.Name, s.State, f.OnSameNode(shellword.Gemello("sink", "show").Operands(s.Name)))
 		}
 		if !pause.For(ctx, 300*time.Millisecond) {
 			return s, ctx.Err()

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/internal/shellword"
 )
 
 // Option is one option of a rule, as text.
@@ -65,7 +66,7 @@ func editWarnings(old, next *alarm.Rule) (warnings []string) {
 		warnings = append(warnings, fmt.Sprintf("key: the key changes from %s to %s, which clears the rule's active alarms", old.KeyExpression(), next.KeyExpression()))
 	}
 	if len(old.Notify) > 0 && len(next.Notify) == 0 {
-		warnings = append(warnings, fmt.Sprintf("notify: the rule no longer notifies anybody; to keep the notifications, repeat --notify %s", strings.Join(old.Notify, ",")))
+		warnings = append(warnings, fmt.Sprintf("notify: the rule no longer notifies anybody; to keep the notifications, repeat --notify %s", shellword.Quote(strings.Join(old.Notify, ","))))
 	}
 	return warnings
 }

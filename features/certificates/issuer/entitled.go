@@ -11,13 +11,14 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/device/issuance"
+	"github.com/gemello/gemello/internal/shellword"
 )
 
 // errUnknown is all that the sender of an unknown certificate learns, whether or not the device exists.
 var errUnknown = fmt.Errorf("%w: it is not a current certificate of the device; use the device's newest certificate, or enroll again", issuance.ErrCredential)
 
 func errRevoked(deviceID string) error {
-	return fmt.Errorf("%w; an admin can lift that with \"gemello ca unrevoke %s\"", issuance.ErrRevoked, deviceID)
+	return fmt.Errorf("%w; an admin can lift that with \"%s\"", issuance.ErrRevoked, shellword.Gemello("ca", "unrevoke").Operands(deviceID))
 }
 
 // entitled returns the identity of the request's device if that device may get a certificate.

@@ -80,9 +80,9 @@ func orphanAdvice(name string, orphans stale) []string {
 		return nil
 	}
 
-	command := "gemello type reread " + name
+	command := shellword.Gemello("type", "reread").Operands(name)
 	for _, id := range orphans.Devices[:min(len(orphans.Devices), shown)] {
-		command += " --device " + shellword.Quote(id)
+		command = command.With("--device", id)
 	}
-	return []string{"deleted devices have older readings that name no type; if they had this type, run: " + command}
+	return []string{"deleted devices have older readings that name no type; if they had this type, run: " + command.String()}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/features/devicetypes/catalog"
 	"github.com/gemello/gemello/features/devicetypes/driver"
 	"github.com/gemello/gemello/hub/pastsql"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/sql/payload"
@@ -143,8 +144,8 @@ func (s *Service) Fit(ctx context.Context, row *history.Row, field string, value
 	case t == nil:
 		return "", nil, nil
 	case t.Field(field) == nil && t.Compiled != nil && t.Compiled.ReadsMember(field):
-		return "", nil, fmt.Errorf("%w: the type %s only computes its readings from %.64q, and they would not follow; name a field that 'gemello type show %[2]s' lists, or void the whole reading",
-			device.ErrArgument, t.Name, field)
+		return "", nil, fmt.Errorf("%w: the type %s only computes its readings from %.64q, and they would not follow; name a field that '%s' lists, or void the whole reading",
+			device.ErrArgument, t.Name, field, shellword.Gemello("type", "show").Operands(t.Name))
 	case t.Field(field) == nil || value == nil:
 		return "", nil, nil
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/devicetypes/catalog"
 	"github.com/gemello/gemello/hub/pastsql"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/windows"
@@ -70,7 +71,7 @@ func (s *Service) start(ctx context.Context, c *rest.Call) error {
 	status := Status{ID: rand.Text(), State: Running, DryRun: q.DryRun, PresentTwins: q.PresentTwins, Devices: q.Devices, Counts: map[string]int64{}}
 	return s.change(ctx, c, "start", http.StatusAccepted, func(r *record) error {
 		if r.Job.State == Running {
-			return fmt.Errorf("%w: the type is already being reread; wait, or run 'gemello type reread %s --cancel'", rest.ErrConflict, t.Name)
+			return fmt.Errorf("%w: the type is already being reread; wait, or run '%s'", rest.ErrConflict, shellword.Gemello("type", "reread").Operands(t.Name).With("--cancel"))
 		}
 		r.Job = job{Status: status, Meaning: meaningOf(t), Left: history.PeriodOf(times.Span)}
 		return nil

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/windows"
@@ -161,7 +162,7 @@ func (s *Service) Stale(name string) []string {
 	if found.Unsure {
 		were = "may have been"
 	}
-	return []string{fmt.Sprintf("older readings %s read in another way than the type %s reads messages now, so a field can have two meanings; run 'gemello type reread %[2]s'", were, name)}
+	return []string{fmt.Sprintf("older readings %s read in another way than the type %s reads messages now, so a field can have two meanings; run '%s'", were, name, shellword.Gemello("type", "reread").Operands(name))}
 }
 
 // Warnings implements [pastsql.Types].
@@ -175,11 +176,11 @@ func (s *Service) Warnings(f history.Filter, snapshot *history.Snapshot) (all []
 		}
 		if r.Orphans.affects(f, snapshot, false) && s.Catalog.Current().Named(name) != nil {
 			texts = append(texts, fmt.Sprintf("the range may have readings of deleted devices from before a change of the type %s, "+
-				"which name no type; 'gemello type show %[1]s' has the command that rereads them", name))
+				"which name no type; '%s' has the command that rereads them", name, shellword.Gemello("type", "show").Operands(name)))
 		}
 		if r.Forgotten.affects(f, snapshot, true) {
 			texts = append(texts, fmt.Sprintf("messages that are only in the log may have their readings from before a reread of the type %s, which has had too many rereads or devices; "+
-				"turn the history on, and run 'gemello type reread %[1]s'", name))
+				"turn the history on, and run '%s'", name, shellword.Gemello("type", "reread").Operands(name)))
 		}
 		for _, text := range texts {
 			all = append(all, warning.Coded{Code: "readOtherwise", Message: text})

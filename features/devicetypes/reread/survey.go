@@ -9,6 +9,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/devicetypes/catalog"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/windows"
@@ -137,7 +138,7 @@ func (s *Service) Applied(ctx context.Context, name string, old *catalog.Entry) 
 		})
 	}
 	if err != nil {
-		return []string{"cannot check whether older messages were read in another way: " + err.Error() + "; run 'gemello type reread " + name + " --dry-run'"}
+		return []string{"cannot check whether older messages were read in another way: " + err.Error() + "; run '" + shellword.Gemello("type", "reread").Operands(name).With("--dry-run").String() + "'"}
 	}
 	return s.Stale(name)
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/features/devicetypes/typefile"
 	"github.com/gemello/gemello/internal/jsonscan"
 	"github.com/gemello/gemello/internal/share"
+	"github.com/gemello/gemello/internal/shellword"
 )
 
 const (
@@ -111,7 +112,7 @@ func (h *handler) put(ctx context.Context, c *rest.Call) error {
 		readers := advice.Readers(changed, running, rules)
 		effect.Costs = readers
 		if old != nil && len(changed) > 0 {
-			effect.Costs = append(effect.Costs, "stored messages keep their readings until you run 'gemello type reread "+t.Name+"'")
+			effect.Costs = append(effect.Costs, "stored messages keep their readings until you run '"+shellword.Gemello("type", "reread").Operands(t.Name).String()+"'")
 		}
 		warnings := append(h.warnings(ctx, t, rules), advice.ChangedWrites(before, t.Type)...)
 		if h.Rereads != nil && !dryRun {

@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/history/budget"
 	"github.com/gemello/gemello/hub/pastsql"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/internal/spelling"
 	"github.com/gemello/gemello/internal/topicname"
 	"github.com/gemello/gemello/internal/users"
@@ -43,7 +44,8 @@ func (s *Service) permitSource(user users.User, source string) error {
 	}
 	if user.MayReadGroupRows(s.Hub, source) { // permittedReader selects the rows
 		if s.Ties.Of(source).IsZero() {
-			return fmt.Errorf("%w: topic %q does not exist, or its rows are not tied to groups; ask an admin to run 'gemello topic set %[2]s --tie COLUMN'", rest.ErrForbidden, source)
+			return fmt.Errorf("%w: topic %q does not exist, or its rows are not tied to groups; ask an admin to run '%s'", rest.ErrForbidden, source,
+				shellword.Gemello("topic", "set").Operands(source).With("--tie", "COLUMN"))
 		}
 	} else if err := api.CheckRights(s.Hub, user, users.ReadTopics, source); err != nil {
 		return err

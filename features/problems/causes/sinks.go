@@ -6,6 +6,7 @@ import (
 
 	"github.com/gemello/gemello/features/problems/problemapi"
 	"github.com/gemello/gemello/internal/plural"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/sinks/definition"
 )
@@ -37,11 +38,11 @@ func (f *Facts) ofSinks(known []problemapi.Entry) (list []problemapi.Entry) {
 		switch missed := s.undelivered(); {
 		case notifies && s.Paused && s.Lag > 0: // any other sink may well be paused for a while
 			p.Code, p.Message = "notificationsPaused", "The sink is paused, so nobody hears of new alarms."
-			p.Action = "Run 'gemello sink resume " + s.Name + "'."
+			p.Action = "Run '" + shellword.Gemello("sink", "resume").Operands(s.Name).String() + "'."
 		case missed > 0:
 			p.Code, p.Events = "sinkDeadLetters", missed
 			p.Message = fmt.Sprintf("The destination has rejected %s.", plural.Count(missed, noun))
-			p.Action = "Correct the cause that the dead letters name, and run 'gemello sink retry " + s.Name + "'."
+			p.Action = "Correct the cause that the dead letters name, and run '" + shellword.Gemello("sink", "retry").Operands(s.Name).String() + "'."
 		default:
 			continue
 		}

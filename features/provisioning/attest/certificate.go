@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/device/enrollment"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/shellword"
 )
 
 // checkCertificate checks a client certificate against an individual enrollment, or against the groups
@@ -36,7 +37,8 @@ func (t *Attester) checkCertificate(a *ingest.Applicant, e *enrollment.Enrollmen
 		return nil, err
 	}
 	if !enrolled(e.PrimaryCertificate, p.Certificate) && !enrolled(e.SecondaryCertificate, p.Certificate) {
-		return nil, refuse(ReasonCertificate, "the certificate with the SHA-256 thumbprint %s is not in the individual enrollment %s; add it with gemello enrollment update %[2]s --certificate FILE", p.Certificate.SHA256, e.ID)
+		return nil, refuse(ReasonCertificate, "the certificate with the SHA-256 thumbprint %s is not in the individual enrollment %s; add it with %s", p.Certificate.SHA256, e.ID,
+			shellword.Gemello("enrollment", "update").Operands(e.ID).With("--certificate", "FILE"))
 	}
 	p.Enrollment = e
 	return p, nil
@@ -61,7 +63,8 @@ func (t *Attester) checkChain(chain []*x509.Certificate, r *enrollment.Registrat
 	}
 	id := chain[0].Subject.CommonName
 	if len(groups.byCA) == 0 {
-		return nil, refuseForSettings(ReasonUnknownID, "unknown registration ID: %s has no individual enrollment, and no group uses certificates; run gemello enrollment create %[1]s --certificate FILE", id)
+		return nil, refuseForSettings(ReasonUnknownID, "unknown registration ID: %s has no individual enrollment, and no group uses certificates; run %s", id,
+			shellword.Gemello("enrollment", "create").Operands(id).With("--certificate", "FILE"))
 	}
 	paths, err := credential.VerifiedPaths(chain, groups.roots, id, t.Now())
 	if err != nil {

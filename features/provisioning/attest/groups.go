@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/device/enrollment"
+	"github.com/gemello/gemello/internal/shellword"
 )
 
 // groupSet holds the groups with their keys opened and their certificates parsed.
@@ -71,6 +72,6 @@ func choose(proofs []*Proof, r *enrollment.Registration) (*Proof, error) {
 			return p, nil
 		}
 	}
-	return nil, refuse(ReasonOtherGroup, "the credential is from the group %s, but the registration belongs to the group %s; if the device has changed groups, run gemello registration delete %s",
-		proofs[0].Group(), r.Group, r.ID)
+	return nil, refuse(ReasonOtherGroup, "the credential is from the group %s, but the registration belongs to the group %s; if the device has changed groups, run %s",
+		proofs[0].Group(), r.Group, shellword.Gemello("registration", "delete").Operands(r.ID))
 }

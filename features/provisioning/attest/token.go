@@ -7,6 +7,7 @@ import (
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/device/enrollment"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/shellword"
 )
 
 // checkToken checks a SAS token against an individual enrollment, or against the groups if e is nil.
@@ -37,7 +38,8 @@ func (t *Attester) checkToken(a *ingest.Applicant, e *enrollment.Enrollment, r *
 	case errors.Is(err, credential.ErrExpired):
 		return nil, expired(token)
 	}
-	return nil, refuse(ReasonKey, "wrong key: the SAS token was not signed with a key of the individual enrollment %s; compare the device's key with the output of gemello enrollment show %[1]s --json", e.ID)
+	return nil, refuse(ReasonKey, "wrong key: the SAS token was not signed with a key of the individual enrollment %s; compare the device's key with the output of %s", e.ID,
+		shellword.Gemello("enrollment", "show").Operands(e.ID).With("--json"))
 }
 
 func (t *Attester) checkGroupToken(id string, token credential.Token, r *enrollment.Registration) (*Proof, error) {
@@ -70,18 +72,21 @@ func (t *Attester) checkGroupToken(id string, token credential.Token, r *enrollm
 		}
 		// Firmware that holds the group's key instead of a derived key is a common mistake.
 		if _, err := token.Verify(g.keys, t.Now(), t.Skew); err == nil {
-			return nil, refuse(ReasonKey, "wrong key: the device signs with the key of the group %s itself; give the device its own key from gemello enrollment-group key %[1]s %s", g.ID, id)
+			return nil, refuse(ReasonKey, "wrong key: the device signs with the key of the group %s itself; give the device its own key from %s", g.ID,
+				shellword.Gemello("enrollment-group", "key").Operands(g.ID, id))
 		}
 	}
 	switch proofs := slices.Concat(enabled, disabled); {
 	case len(proofs) > 0:
 		return choose(proofs, r)
 	case r != nil && r.Group != "":
-		return nil, refuseForSettings(ReasonKey, "wrong key: the device registered through the group %s, but its SAS token was not signed with a key derived from any group; compare the device's key with the output of gemello enrollment-group key %[1]s %s", r.Group, id)
+		return nil, refuseForSettings(ReasonKey, "wrong key: the device registered through the group %s, but its SAS token was not signed with a key derived from any group; compare the device's key with the output of %s", r.Group,
+			shellword.Gemello("enrollment-group", "key").Operands(r.Group, id))
 	case len(groups.keyed) > 0:
-		return nil, refuseForSettings(ReasonUnknownID, "unknown registration ID or wrong key: %s has no individual enrollment, and its SAS token was not signed with a key derived from any group; run gemello enrollment create %[1]s, or compare the device's key with the output of gemello enrollment-group key GROUP %[1]s", id)
+		return nil, refuseForSettings(ReasonUnknownID, "unknown registration ID or wrong key: %s has no individual enrollment, and its SAS token was not signed with a key derived from any group; run %s, or compare the device's key with the output of %s", id,
+			shellword.Gemello("enrollment", "create").Operands(id), shellword.Gemello("enrollment-group", "key", "GROUP").Operands(id))
 	}
-	return nil, refuseForSettings(ReasonUnknownID, "unknown registration ID: %s has no individual enrollment, and no group uses keys; run gemello enrollment create %[1]s", id)
+	return nil, refuseForSettings(ReasonUnknownID, "unknown registration ID: %s has no individual enrollment, and no group uses keys; run %s", id, shellword.Gemello("enrollment", "create").Operands(id))
 }
 
 func expired(token credential.Token) error {

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/device/enrollment"
 	"github.com/gemello/gemello/device/enrollment/tpm"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/shellword"
 )
 
 // A challenge is a key that is wrapped for the enrolled TPM. The device proves that it has the TPM by
@@ -32,11 +33,13 @@ func (t *Attester) Challenge(ctx context.Context, a *ingest.Applicant) ([]byte, 
 	case err != nil:
 		return nil, err
 	case e == nil:
-		return nil, refuse(ReasonUnknownID, "unknown registration ID: %s has no individual enrollment; run gemello enrollment create %[1]s --endorsement-key KEY", a.ID)
+		return nil, refuse(ReasonUnknownID, "unknown registration ID: %s has no individual enrollment; run %s", a.ID,
+			shellword.Gemello("enrollment", "create").Operands(a.ID).With("--endorsement-key", "KEY"))
 	case e.Attestation != enrollment.TPM:
 		return nil, otherKind(e, "the keys of a TPM")
 	case !tpm.SameKey(a.EndorsementKey, e.EndorsementKey):
-		return nil, refuse(ReasonTPM, "the device's TPM does not have the endorsement key of the enrollment %s; if the TPM was replaced, run gemello enrollment update %[1]s --endorsement-key KEY", e.ID)
+		return nil, refuse(ReasonTPM, "the device's TPM does not have the endorsement key of the enrollment %s; if the TPM was replaced, run %s", e.ID,
+			shellword.Gemello("enrollment", "update").Operands(e.ID).With("--endorsement-key", "KEY"))
 	}
 	keys, err := t.Sealer.OpenEnrollment(e)
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/device/enrollment"
 	"github.com/gemello/gemello/device/enrollment/document"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/internal/textfile"
 )
 
@@ -50,7 +51,7 @@ func (im *Import) prepare(e entry) (it item, text []byte, err error) {
 	}
 	switch {
 	case it.id == "" && other != "":
-		return it, nil, fmt.Errorf("%w: the imported JSON object has no %s; import it with \"gemello %s import\"", device.ErrArgument, im.IDMember, command)
+		return it, nil, fmt.Errorf("%w: the imported JSON object has no %s; import it with \"%s\"", device.ErrArgument, im.IDMember, shellword.Gemello(command, "import"))
 	case it.id == "":
 		return it, nil, fmt.Errorf("%w: the imported JSON object has no %s", device.ErrArgument, im.IDMember)
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/api/pipelineapi"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/windows/remark"
 )
@@ -38,7 +39,7 @@ func obstacles(pipeline string, s *pipelineapi.RepairStatus, now time.Time) (lis
 		add("repairsDelayed", "repairs are delayed: "+s.Problem, "remove the cause, after which the repairs go on by themselves")
 	}
 	if newest := newestRequest(s, now); newest.State == pipelineapi.RepairFailed {
-		add("repairFailed", "the last requested repair has failed: "+newest.Cause, fmt.Sprintf("run 'gemello pipeline repair %s' again", pipeline))
+		add("repairFailed", "the last requested repair has failed: "+newest.Cause, fmt.Sprintf("run '%s' again", shellword.Gemello("pipeline", "repair").Operands(pipeline)))
 	}
 	return list
 }
