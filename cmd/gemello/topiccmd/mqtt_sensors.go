@@ -33,7 +33,7 @@ func newMQTTSensorsCmd(a *cli.App) *cobra.Command {
 		cmd.RunE = func(_ *cobra.Command, args []string) error { return run(f, args) }
 		return cmd
 	}
-	return cli.CommandGroup("sensors", "Turn the sensors behind one MQTT connection into devices", newSensorsApplyCmd(a), newSensorsPresetCmd(a),
+	return cli.CommandGroup("sensors", "Turn the sensors behind one MQTT connection into devices", newSensorsApplyCmd(a), newSensorsPresetCmd(a), newSensorsMoveCmd(a),
 		sub(listSensorRules, &cobra.Command{Use: "list", Short: "List the sensor rules and their problems",
 			Args: cobra.NoArgs, Example: "gemello mqtt sensors list", Annotations: cli.ReadOnly()}),
 		sub(showSensorRule, &cobra.Command{Use: "show RULE", Short: "Show a rule, what became of its messages, and its sensors",
@@ -188,23 +188,20 @@ func assignSensor(f *cli.AdminFlags, args []string) error {
 	call := cli.Call{Method: http.MethodPost, Path: sensorRulePath(args[0]) + "/assignments", Body: body, Into: &change}
 	return f.CallAndPrint(call, func() error {
 		err := printSensorChange(f.App, "sensor "+args[1], &change)
-		printCarryOver(f.App, change.Previous, args[2])
+		printCarryOver(f, change.Previous, args[2])
 		return err
 	})
 }
 
 // printCarryOver says where a sensor's earlier readings are, and how they get to its new device.
-func printCarryOver(a *cli.App, from, to string) {
+func printCarryOver(f *cli.AdminFlags, from, to string) {
 	if from == "" {
-		fmt.Fprintln(a.Stdout, "any earlier messages with that name stay with the gateway, or with the device that had the name then")
+		fmt.Fprintln(f.App.Stdout, "any earlier messages with that name stay with the gateway, or with the device that had the name then")
 		return
 	}
 
-	fmt.Fprintf(a.Stdout, "the readings so far stay with the device %s; to carry them over to %s, run:\n", from, to)
-
-	from, to = shellword.Quote(from), shellword.Quote(to)
-	fmt.Fprintf(a.Stdout, "  gemello history %s --from start | gemello history import - --device %s --raw", from, to)
-	fmt.Fprintf(a.Stdout, " && gemello history void %s --from start --to now --reason %s\n", from, shellword.Quote("moved to "+to))
+	command := f.OnSameNode(shellword.Gemello("mqtt", "sensors", "move").Operands(from, to))
+	fmt.Fprintf(f.App.Stdout, "the readings so far stay with the device %s; to carry them over to %s, run:\n  %s\n", from, to, command)
 }
 
 func unassignSensor(f *cli.AdminFlags, args []string) error {

@@ -1,0 +1,177 @@
+package topiccmd_test
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/gemello/gemello/cmd/gemello/cli"
+	"github.com/gemello/gemello/cmd/gemello/cmdtest"
+)
+
+// sensorHistories is a node whose devices have imported readings.
+type sensorHistories struct {
+	*cmdtest.Node
+	t *testing.T
+}
+
+func startSensorHistories(t *testing.T) sensorHistories {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
+	t.Parallel()
+	return sensorHistories{cmdtest.StartNode(t, t.TempDir(), "--files.keep_free", "1MiB"), t}
+}
+
+// add gives a device a reading for each value, at as many minutes after a time yesterday.
+func (h sensorHistories) add(id string, values ...int) {
+	var file strings.Builder
+	for _, v := range values {
+		at := time.Now().UTC().Truncate(24 * time.Hour).Add(time.Duration(v)*time.Minute - 24*time.Hour)
+		fmt.Fprintf(&file, `{"time":%q,"v":%d,"note":"a < b"}`+"\n", at.Format(time.RFC3339), v)
+	}
+	if code, _, stderr := h.Run(h.t, file.String(), "history", "import", "-", "--device", id); code != cli.ExitDone {
+		h.t.Error(stderr)
+	}
+}
+
+func (h sensorHistories) values(id string) string {
+	h.t.Helper()
+	csv := h.Must(h.t, "sql", "SELECT v FROM devices WHERE deviceId = '"+id+"' ORDER BY v", "--from", "3d", "--format", "csv")
+	return strings.TrimSpace(strings.TrimPrefix(strings.Join(strings.Fields(csv), " "), "v"))
+}
+
+func (h sensorHistories) want(id, values string) {
+	h.t.Helper()
+	if got := h.values(id); got != values {
+		h.t.Errorf("%s has the values %q, want %q", id, got, values)
+	}
+}
+
+// moveThrough runs a move through a proxy. serve gets the number of each request, and the handler that forwards it.
+func (h sensorHistories) moveThrough(from, to string, serve func(n int32, w http.ResponseWriter, r *http.Request, forward http.Handler)) int {
+	node, err := url.Parse(h.Info.Admin)
+	if err != nil {
+		h.t.Fatal(err)
+	}
+	forward := &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(node) }}
+	var requests atomic.Int32
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { serve(requests.Add(1), w, r, forward) }))
+	defer proxy.Close()
+
+	code, _, stderr := cmdtest.Shell{}.Run(h.t, "mqtt", "sensors", "move", from, to, "--admin", proxy.URL, "--token-file", h.Info.TokenFile)
+	h.t.Log(stderr)
+	return code
+}
+
+func TestAMoveThatLosesAnyResponseCanBeRepeated(t *testing.T) {
+	h := startSensorHistories(t)
+	for lost := int32(1); ; lost++ {
+		from, to := fmt.Sprint("old", lost), fmt.Sprint("new", lost)
+		h.Must(t, "device", "create", to)
+		h.add(from, 1, 2, 2, 3)
+
+		code := h.moveThrough(from, to, func(n int32, w http.ResponseWriter, r *http.Request, forward http.Handler) {
+			if n < lost {
+				forward.ServeHTTP(w, r)
+				return
+			}
+			response := httptest.NewRecorder()
+			if n == lost {
+				forward.ServeHTTP(response, r)
+			}
+			w.Header().Set("Content-Length", "1000000")
+			_, _ = w.Write(response.Body.Bytes()[:response.Body.Len()/2]) // the client sees the cut
+		})
+		if h.values(from) != "1 2 2 3" {
+			h.want(to, "1 2 2 3")
+		}
+
+		h.Must(t, "mqtt", "sensors", "move", from, to)
+		h.want(from, "")
+		h.want(to, "1 2 2 3")
+		if code == cli.ExitDone || lost > 20 {
+			if code != cli.ExitDone || lost < 6 {
+				t.Errorf("with %d whole responses, the exit code is %d", lost-1, code)
+			}
+			return
+		}
+	}
+}
+
+func TestAMoveVoidsNoReadingThatArrivesMeanwhile(t *testing.T) {
+	h := startSensorHistories(t)
+	h.Must(t, "device", "create", "new")
+	h.add("old", 1, 5)
+
+	var added atomic.Bool
+	code := h.moveThrough("old", "new", func(_ int32, w http.ResponseWriter, r *http.Request, forward http.Handler) {
+		if strings.HasSuffix(r.URL.Path, "/history/import") && !added.Swap(true) {
+			h.add("old", 3, 9)
+		}
+		forward.ServeHTTP(w, r)
+	})
+	if code != cli.ExitDone {
+		t.Errorf("the exit code is %d", code)
+	}
+	h.want("old", "")
+	h.want("new", "1 3 5 9")
+
+	// A later message is no reason to begin again.
+	h.add("old", 10)
+	added.Store(false)
+	h.moveThrough("old", "new", func(_ int32, w http.ResponseWriter, r *http.Request, forward http.Handler) {
+		if strings.HasSuffix(r.URL.Path, "/history/import") && !added.Swap(true) {
+			h.add("old", 11)
+		}
+		forward.ServeHTTP(w, r)
+	})
+	h.want("old", "11")
+	h.want("new", "1 3 5 9 10")
+}
+
+func TestAMoveKeepsTheOriginalsOfVoidedCopies(t *testing.T) {
+	h := startSensorHistories(t)
+	h.Must(t, "device", "create", "new")
+	h.add("old", 1, 2)
+	h.add("new", 1)
+	h.Must(t, "history", "void", "new", "--from", "3d", "--to", "now")
+
+	h.Expect(t, cli.ExitFailed, "", "mqtt sensors move old new", "none is lost", "gemello history corrections --device new")
+	h.want("old", "1 2")
+}
+
+func TestAssignAdvisesAMoveThatCanBePasted(t *testing.T) {
+	h := startSensorHistories(t)
+	const old = "--force;$(x)"
+	h.Must(t, "device", "create", "z2m")
+	h.Must(t, "device", "create", "new")
+	h.Must(t, "mqtt", "sensors", "apply", "zigbee", "--via", "z2m", "--template", "z/{deviceId}")
+	h.add(old, 1)
+
+	run := func(args ...string) string {
+		t.Helper()
+		code, stdout, stderr := cmdtest.Shell{}.Run(t, args...)
+		if code != cli.ExitDone {
+			t.Fatalf("%q: %s", args, stderr)
+		}
+		return stdout
+	}
+	run("device", "create", "--data", h.Data, "--", old)
+	run("mqtt", "sensors", "assign", "--data", h.Data, "--", "zigbee", "lamp", old)
+	_, advice, _ := strings.Cut(run("mqtt", "sensors", "assign", "--data", h.Data, "zigbee", "lamp", "new"), "run:\n")
+
+	words, err := cmdtest.ShellWords(strings.TrimSpace(advice))
+	if err != nil || len(words) == 0 {
+		t.Fatalf("%q: %v", advice, err)
+	}
+	run(words[1:]...)
+	h.want(old, "")
+	h.want("new", "1")
+}
