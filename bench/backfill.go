@@ -53,7 +53,7 @@ func Backfill(ctx context.Context, o BackfillOptions, out io.Writer) (err error)
 		return err
 	}
 	defer os.RemoveAll(dir)
-	server, err := logserver.Start(ctx, logserver.Options{Dir: filepath.Join(dir, "log"), SyncWrites: true, Logger: o.Logger})
+	server, err := logserver.Start(ctx, logserver.Options{Dir: filepath.Join(dir, "log"), SyncWrites: true, TrustUnknownOwners: true, Logger: o.Logger})
 	if err != nil {
 		return err
 	}

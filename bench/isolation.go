@@ -92,7 +92,7 @@ type isolationRound struct {
 }
 
 func (r *isolationRound) run(ctx context.Context, dir string) (err error) {
-	server, err := logserver.Start(ctx, logserver.Options{Dir: filepath.Join(dir, "log"), SyncWrites: true, Logger: r.Logger})
+	server, err := logserver.Start(ctx, logserver.Options{Dir: filepath.Join(dir, "log"), SyncWrites: true, TrustUnknownOwners: true, Logger: r.Logger})
 	if err != nil {
 		return err
 	}

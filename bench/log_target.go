@@ -24,7 +24,7 @@ type logProcess struct {
 // startLog starts binary with the log alone on a free port.
 func startLog(ctx context.Context, binary, data string, args ...string) (*logProcess, error) {
 	flags := append([]string{"--data", data, "--listen", "127.0.0.1:0", "--log-level", "warn"}, args...)
-	p, addr, err := child.StartLog(ctx, child.Options{}, binary, flags...)
+	p, addr, err := child.StartLog(ctx, child.Options{Env: append(os.Environ(), child.TrustUnknownOwners)}, binary, flags...)
 	if err != nil {
 		return nil, err
 	}

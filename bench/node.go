@@ -84,7 +84,7 @@ func startNodeBy(ctx context.Context, command []string, dir, host string, args .
 		return nil, err
 	}
 	free := net.JoinHostPort(host, "0")
-	o := child.Options{Name: "gemello serve", Log: filepath.Join(dir, "serve.log"), Env: append(os.Environ(), nodelist.Off)}
+	o := child.Options{Name: "gemello serve", Log: filepath.Join(dir, "serve.log"), Env: append(os.Environ(), nodelist.Off, child.TrustUnknownOwners)}
 	p, err := child.Start(o, command[0], slices.Concat(command[1:], []string{
 		"serve", "--data", data, "--hostnames", host, "--listeners.mqtt", free, "--listeners.mqtts", free,
 		"--listeners.https", "", "--listeners.admin", free, "--log.listen", free, "--logging.level", "warn",

@@ -29,7 +29,8 @@ func (b *backlog) intoKafka(ctx context.Context, o SinksOptions, format string, 
 	if len(brokers) == 0 {
 		dir := filepath.Join(b.dir, d.Name)
 		defer os.RemoveAll(dir)
-		process, address, err := child.StartLog(ctx, child.Options{Log: dir + ".log", Env: os.Environ()}, o.Binary, "--data", dir, "--listen", net.JoinHostPort(o.Host, "0"))
+		options := child.Options{Log: dir + ".log", Env: append(os.Environ(), child.TrustUnknownOwners)}
+		process, address, err := child.StartLog(ctx, options, o.Binary, "--data", dir, "--listen", net.JoinHostPort(o.Host, "0"))
 		if err != nil {
 			return err
 		}

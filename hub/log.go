@@ -32,7 +32,7 @@ func openLog(ctx context.Context, cfg *config.Config, env *Env, disk *nodeDisk, 
 	o.Registerer, o.ReadBytes = registry, shares.Readers
 	bo := logserver.Options{
 		Dir: env.Data.Join("log"), SyncWrites: true, Pools: env.Pools,
-		Reserved:  EmbeddedAccess(cfg.Hub),
+		Reserved: EmbeddedAccess(cfg.Hub), TrustUnknownOwners: cfg.Log.TrustUnknownOwners,
 		Retention: time.Duration(cfg.Log.Retention), RetentionBytes: int64(cfg.Log.RetentionBytes),
 		MaxTransactionTimeout: time.Duration(cfg.Log.MaxTransaction),
 		Floor:                 floor.get, HeldBack: floor.raise, Clock: env.Clock, Logger: env.Logger, Registerer: registry,

@@ -15,7 +15,9 @@ import (
 	"github.com/gemello/gemello/hub/topicadmin"
 	"github.com/gemello/gemello/hub/topicread"
 	"github.com/gemello/gemello/internal/pki"
+	"github.com/gemello/gemello/internal/sockowner"
 	"github.com/gemello/gemello/internal/textfile"
+	"github.com/gemello/gemello/persistence/logserver"
 	"github.com/gemello/gemello/persistence/logserver/access"
 	"github.com/gemello/gemello/sinks/rows"
 )
@@ -51,7 +53,7 @@ func kafkaPort(cfg *config.Config, env *Env) (topicapi.Port, error) {
 		return topicapi.Port{}, fmt.Errorf("this node has no Kafka port; set log.listen or log.listen_tls and restart the node%.0w", device.ErrArgument)
 	}
 	port := topicapi.Port{Embedded: true}
-	if cfg.Log.AuthFile != "" {
+	if cfg.Log.AuthFile != "" || !sockowner.Supported {
 		port.Mechanism = access.ScramSHA512
 	}
 	for i, socket := range env.Listeners.Log {
@@ -69,8 +71,11 @@ func kafkaPort(cfg *config.Config, env *Env) (topicapi.Port, error) {
 // remoteKafkaPort describes the log of another process as the node reaches it.
 func remoteKafkaPort(log *config.LogConfig) (topicapi.Port, error) {
 	port := topicapi.Port{
-		Bootstrap: log.Kafka, TLS: log.TLS.Enabled, Mechanism: log.SASL.Mechanism,
+		Bootstrap: log.Kafka, TLS: log.TLS.Enabled, Mechanism: log.SASL.Mechanism, Separate: true,
 		LocalOnly: !slices.ContainsFunc(log.Kafka, func(address string) bool { return !isLoopbackAddress(address) }),
+	}
+	if log.SASL.User == logserver.NodeUser && sockowner.Supported {
+		port.Mechanism = "" // A log that shares its secret has no users file.
 	}
 	if !log.TLS.Enabled || log.TLS.CA == "" {
 		return port, nil

@@ -11,6 +11,7 @@ import (
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/internal/users"
 )
 
@@ -26,7 +27,7 @@ type Connection struct {
 	Bootstrap []string `json:"bootstrap"`
 	Protocol  string   `json:"protocol"` // security.protocol
 	Mechanism string   `json:"mechanism,omitempty"`
-	// User is empty if the port needs no sign-in, or if the snippets read the name from KAFKA_USER.
+	// User is empty if the snippets do not sign in, or if they read the name from KAFKA_USER.
 	User     string    `json:"user,omitempty"`
 	Group    string    `json:"group"`
 	CA       string    `json:"ca,omitempty"`     // PEM
@@ -116,14 +117,21 @@ func (c *Connection) notes(port Port) []string {
 			"To create a user, run: gemello user create NAME --role viewer", userVariable, passwordVariable)
 	case c.Mechanism != "":
 		add("The Kafka cluster uses the SASL mechanism %s. Add the settings that your client needs for that mechanism.", c.Mechanism)
+	case port.Embedded:
+		add("These settings work only for programs that run as the hub's operating system user or as root. Other programs sign in as a user of the hub, "+
+			"with security.protocol=SASL_%s and sasl.mechanism=SCRAM-SHA-512.", c.Protocol)
+		add("To create a user, run: %s", shellword.Gemello("user", "create", "NAME", "--role", "viewer"))
+		add("For the code that signs in, run: %s", shellword.Gemello("topic", "connect", c.Topic, "--user", "NAME"))
 	}
 	if c.CA != "" {
 		add("The client needs the CA certificate in the file %s.", c.CAFile)
 	}
 	switch {
 	case !port.Embedded:
-		add("These are the addresses at which the node reaches its log. If the log is a gemello log process, the hub's users can sign in. " +
+		add("These are the addresses at which the node reaches its log. " +
 			"An external Kafka cluster does not know the hub's users or their roles, so ask its administrator for a Kafka user.")
+	case port.LocalOnly && port.Separate:
+		add("Only programs on the hub's machine can reach this address. For other machines, see --listen and --auth of gemello log.")
 	case port.LocalOnly && port.TLS:
 		add("Only programs on the hub's machine can reach this port. For other machines, add the hub's name to hostnames and set log.listen_tls to :PORT.")
 	case port.LocalOnly:

@@ -132,10 +132,12 @@ type Port struct {
 	Bootstrap []string
 	TLS       bool
 	CA        string // PEM; empty if clients need no CA file
-	// Mechanism is the SASL mechanism that the port requires, or empty if anonymous clients can read.
+	// Mechanism is the SASL mechanism that the port requires, or empty if some anonymous clients can read.
 	Mechanism string
-	// Embedded is true if the port belongs to the node's embedded log, which accepts the hub's users.
+	// Embedded is true if the port belongs to gemello's own log, which accepts the hub's users.
 	Embedded bool
+	// Separate is true if the log runs in another process than the node.
+	Separate bool
 	// LocalOnly is true if only clients on the node's machine can reach the port.
 	LocalOnly bool
 

@@ -45,7 +45,7 @@ func startRunner(ctx context.Context, binary string) (r *runner, err error) {
 	r.binary = filepath.Join(r.dir, "gemello")
 	r.data = filepath.Join(r.dir, "data")
 	if err = os.WriteFile(r.binary, program, 0o700); err == nil {
-		r.log, r.logAddress, err = child.StartLog(ctx, child.Options{}, r.binary, "--data", filepath.Join(r.dir, "log"), "--listen", "127.0.0.1:0")
+		r.log, r.logAddress, err = child.StartLog(ctx, child.Options{Env: append(os.Environ(), child.TrustUnknownOwners)}, r.binary, "--data", filepath.Join(r.dir, "log"), "--listen", "127.0.0.1:0")
 	}
 	if err != nil {
 		r.close()

@@ -18,7 +18,7 @@ import (
 func ProcessOptions(o *Options, name string) child.Options {
 	// The settings of the user who runs the verification must not reach the nodes.
 	env := slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "GEMELLO_") })
-	return child.Options{Name: "node " + name, Log: filepath.Join(o.Dir, name+".log"), Env: append(env, nodelist.Off)}
+	return child.Options{Name: "node " + name, Log: filepath.Join(o.Dir, name+".log"), Env: append(env, nodelist.Off, child.TrustUnknownOwners)}
 }
 
 // Loopback returns an address of this run's own, so that the ports of two runs never

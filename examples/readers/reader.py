@@ -1,10 +1,26 @@
-"""Prints the records of a topic, or the table in an upsert topic, with Confluent's Kafka client."""
+"""Prints the records of a topic, or the table in an upsert topic, with Confluent's Kafka client.
+
+To sign in, set KAFKA_USER and KAFKA_PASSWORD to the name and secret of a user of the hub. On Linux,
+the hub's own operating system user and root need not sign in.
+"""
 
 import argparse
 import itertools
+import os
 import sys
 
 from confluent_kafka import Consumer, KafkaError, KafkaException, TopicPartition
+
+
+def sign_in() -> dict:
+    if "KAFKA_USER" not in os.environ:
+        return {}
+    return {
+        "security.protocol": "SASL_PLAINTEXT",
+        "sasl.mechanism": "SCRAM-SHA-512",
+        "sasl.username": os.environ["KAFKA_USER"],
+        "sasl.password": os.environ.get("KAFKA_PASSWORD", ""),
+    }
 
 
 def records(broker: str, topic: str, until_end: bool):
@@ -18,6 +34,7 @@ def records(broker: str, topic: str, until_end: bool):
             "auto.offset.reset": "earliest",
             "enable.auto.commit": False,
             "enable.partition.eof": until_end,
+            **sign_in(),
         }
     )
     try:
@@ -65,7 +82,8 @@ def main() -> None:
         for value in itertools.islice(values, args.limit or None):
             print(value.decode(errors="replace"), flush=True)
     except KafkaException as error:
-        sys.exit(f"cannot read the topic {args.topic}: {error.args[0].str()}")
+        advice = "" if sign_in() else "; to sign in, set KAFKA_USER and KAFKA_PASSWORD"
+        sys.exit(f"cannot read the topic {args.topic}: {error.args[0].str()}{advice}")
     except KeyboardInterrupt:
         pass
 

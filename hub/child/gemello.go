@@ -14,6 +14,14 @@ import (
 	"github.com/gemello/gemello/internal/wholefile"
 )
 
+// TrustUnknownOwners is an entry for the environment of the nodes and logs that tests and benchmarks start
+// and throw away. On macOS and Windows, it lets their Kafka clients connect without signing in, as they
+// can on Linux.
+const (
+	TrustUnknownOwners = TrustVariable + "=1"
+	TrustVariable      = "GEMELLO_TEST_TRUST_UNKNOWN_OWNERS"
+)
+
 // WriteHubKey writes a new key for the nodes of one hub, which get the file as --secrets.key_file.
 func WriteHubKey(file string) error {
 	key := make([]byte, config.HubKeyBytes)

@@ -67,7 +67,7 @@ type LogConfig struct {
 	Advertise      Addresses `yaml:"advertise" usage:"addresses (HOST:PORT) that the embedded log tells Kafka clients to connect to, one per address in log.listen; if empty, log.listen is used"`
 	ListenTLS      string    `yaml:"listen_tls" usage:"address of a second Kafka port of the embedded log, such as :9093, which uses TLS with the hub's certificate and requires clients to sign in; if empty, there is no such port"`
 	AdvertiseTLS   string    `yaml:"advertise_tls" usage:"address (HOST:PORT) that clients of log.listen_tls are told to connect to, for a port that is published under another number; if empty, they are told the name from hostnames that they have used"`
-	AuthFile       string    `yaml:"auth_file" usage:"file that lists the users of the embedded log and their permissions; if empty, clients of log.listen can connect without authentication"`
+	AuthFile       string    `yaml:"auth_file" usage:"file that lists the users of the embedded log and their permissions; if empty, clients of log.listen sign in as users of the hub, unless they run on Linux as the node's operating system user or as root"`
 	Partitions     int       `yaml:"partitions" usage:"number of partitions that devices are spread over, from 1 to 1024; the hub stores the number at its first start, and only gemello restore --partitions can change it"`
 	Replication    int       `yaml:"replication" usage:"replication factor of the topics that the hub creates, at most 32; 0 uses the default of the Kafka cluster"`
 	MinInsync      int       `yaml:"min_insync" usage:"min.insync.replicas of the topics that the hub creates; 0 uses the default of the Kafka cluster"`
@@ -78,6 +78,9 @@ type LogConfig struct {
 	MaxTransaction Duration  `yaml:"max_transaction" usage:"longest transaction timeout that a client of the embedded log can request, from 1s to 7d"`
 	TLS            KafkaTLS  `yaml:"tls"`
 	SASL           KafkaSASL `yaml:"sasl"`
+
+	// TrustUnknownOwners is no key. Tests and benchmarks set it; see logserver.Options.
+	TrustUnknownOwners bool
 }
 
 // KafkaTLS is how the node trusts the brokers, and shows itself to them.

@@ -62,6 +62,9 @@ func (m *Manager) Port(ctx context.Context, topic string) (topicapi.Port, error)
 	}
 
 	port, err := m.KafkaPort()
+	if err == nil && port.Separate {
+		port.Embedded, err = m.Log.IsGemello(ctx, topic)
+	}
 	port.Corrected = m.Node.Catalog.IsCorrected(topic)
 	sinks, _ := m.Node.StoredSinks() // a sink that cannot be decoded does not run
 	for _, s := range sinks {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog/signin"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 const (
@@ -79,7 +80,7 @@ func newDialer(o Options) *dialer {
 	switch {
 	case strings.EqualFold(o.SASL.Mechanism, signin.AWSIAM):
 		d.spacing, d.burst = iamSpacing, 1
-	case o.SASL.Mechanism == "":
+	case o.SASL.Mechanism == "", o.SASL.User == logserver.NodeUser: // gemello's own log does not limit the rate
 		d.burst = anonymousBurst
 	}
 	network := &net.Dialer{Timeout: dialTimeout}

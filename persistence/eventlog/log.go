@@ -118,7 +118,7 @@ func (l *Log) awaitBroker(ctx context.Context) error {
 			return fmt.Errorf("log %s: the broker rejected the login with %s (%w); check log.sasl and the broker's users", strings.Join(l.opts.Seeds, ","), l.opts.SASL, err)
 		}
 		if eof, ok := errors.AsType[*kgo.ErrFirstReadEOF](err); ok {
-			return fmt.Errorf("cannot connect to the log %s: %w", strings.Join(l.opts.Seeds, ","), eof)
+			return fmt.Errorf("cannot connect to the log %s: %w%s", strings.Join(l.opts.Seeds, ","), eof, l.opts.signInAdvice())
 		}
 		// The end of ctx says less than what the brokers answered before.
 		if last == nil || ctx.Err() == nil {

@@ -101,6 +101,18 @@ func (o Options) resolved() (Options, error) {
 	return o, err
 }
 
+// signInAdvice continues the error about a broker that has closed a new connection. It is empty unless the
+// broker can be a gemello log that does not know the client's operating system user.
+func (o Options) signInAdvice() string {
+	host, _, _ := net.SplitHostPort(o.Seeds[0])
+	isLocal := host == "localhost" || net.ParseIP(host).IsLoopback()
+	if !isLocal || o.SASL.Mechanism != "" {
+		return ""
+	}
+	return " If the log is 'gemello log --data DIR' without --auth, a node under another account, or on macOS or Windows, signs in with: " +
+		logserver.NodeFlags("DIR").String()
+}
+
 // clientOptions returns the options that every client of this log starts from.
 func clientOptions(o Options) []kgo.Opt {
 	id := o.ClientID

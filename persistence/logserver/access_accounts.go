@@ -129,7 +129,7 @@ func (s *server) accountAllowed(p access.Principal, op kmsg.ACLOperation, resour
 }
 
 // namedFor returns the user that a consumer group or transactional ID is named for, which is the
-// one with the longest name if several fit. It returns nodeUser for the names of a hub, and "" if
+// one with the longest name if several fit. It returns NodeUser for the names of a hub, and "" if
 // the name is nobody's.
 func (s *server) namedFor(name string) string {
 	all := s.guard.accounts.Load()
@@ -138,7 +138,7 @@ func (s *server) namedFor(name string) string {
 		prefix := name[:end]
 		if end == len(name) || name[end] == '.' {
 			if _, isHub := s.log.Topic(prefix + HubTopic); isHub || prefix != "" && prefix == all.hub {
-				return nodeUser
+				return NodeUser
 			}
 		}
 		// A user of the log has every name that begins with the user's own, see access.Grant.
@@ -180,7 +180,7 @@ func (g *guard) protects(p access.Principal, op kmsg.ACLOperation, topic string)
 	if hidden, protected := (*set)[topic]; !protected || reads && !hidden {
 		return false
 	}
-	return p.Account != "" || p.Name != nodeUser && !g.writesFor(p, g.accounts.Load().hub)
+	return p.Account != "" || p.Name != NodeUser && !g.writesFor(p, g.accounts.Load().hub)
 }
 
 // writesFor reports whether a user of the log can write the settings of a hub, as its nodes do.

@@ -152,7 +152,7 @@ func (s *server) describeUserScram(r *request) (kmsg.Response, error) {
 		names = append(names, u.Name)
 	}
 	if len(names) == 0 {
-		names = slices.DeleteFunc(s.guard.users.Names(), func(name string) bool { return name == nodeUser })
+		names = slices.DeleteFunc(s.guard.users.Names(), func(name string) bool { return name == NodeUser })
 	}
 	asked := make(map[string]int, len(names))
 	for _, name := range names {
@@ -168,7 +168,7 @@ func (s *server) describeUserScram(r *request) (kmsg.Response, error) {
 		case asked[name] > 1:
 			result.ErrorCode = kerr.DuplicateResource.Code
 			result.ErrorMessage = kmsg.StringPtr("the request lists the same user more than once")
-		case name == nodeUser || !s.guard.users.Has(name):
+		case name == NodeUser || !s.guard.users.Has(name):
 			result.ErrorCode = kerr.ResourceNotFound.Code
 			result.ErrorMessage = kmsg.StringPtr("there is no such user")
 		default:

@@ -64,7 +64,7 @@ func TestDescribeACLsShowsTheRules(t *testing.T) {
 func TestRulesAreNotChangedByClients(t *testing.T) {
 	s := start(t, Options{Reserved: access.Reserved{Private: []string{"secret"}}})
 	node := dial(t, s)
-	login256(t, node, nodeUser, s.password)
+	login256(t, node, NodeUser, s.password)
 	for name, c := range map[string]struct {
 		w    *wire
 		want *kerr.Error
@@ -98,8 +98,8 @@ func TestUsersAreShownWithoutTheirSecrets(t *testing.T) {
 	if all := describe(); len(all) != 2 || all[0].User != "ana" || len(all[0].CredentialInfos) != 2 || all[0].CredentialInfos[0].Iterations < 4096 {
 		t.Errorf("all: %+v", all)
 	}
-	for _, r := range describe("bob", "eve", nodeUser, "ana", "ana") {
-		want := map[string]int16{"bob": 0, "eve": kerr.ResourceNotFound.Code, nodeUser: kerr.ResourceNotFound.Code, "ana": kerr.DuplicateResource.Code}[r.User]
+	for _, r := range describe("bob", "eve", NodeUser, "ana", "ana") {
+		want := map[string]int16{"bob": 0, "eve": kerr.ResourceNotFound.Code, NodeUser: kerr.ResourceNotFound.Code, "ana": kerr.DuplicateResource.Code}[r.User]
 		if r.ErrorCode != want {
 			t.Errorf("%s: %v", r.User, kerr.ErrorForCode(r.ErrorCode))
 		}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/gemello/gemello/internal/loglimit"
 	"github.com/gemello/gemello/persistence/logserver/access"
 )
 
@@ -24,13 +25,13 @@ type guard struct {
 	users *access.Users
 	names []string // of users
 	rules *access.Rules
-	// anonymous tells that clients on this machine need not authenticate.
-	anonymous bool
 	// limited are the users who have grants, and so cannot do everything.
 	limited []access.Principal
 
 	accounts  atomic.Pointer[accounts]        // never nil
 	protected atomic.Pointer[map[string]bool] // see Server.Protect; true: the topic is hidden as well
+
+	refusals loglimit.Limiter // of the warnings about clients that do not sign in
 
 	mu       sync.Mutex // guards throttle; not held while an answer waits
 	throttle access.Throttle
@@ -38,9 +39,9 @@ type guard struct {
 
 // newGuard makes verifiers of all passwords, that of the node included.
 func newGuard(o Options, nodePassword string) (*guard, error) {
-	g := &guard{anonymous: len(o.Users) == 0, rules: access.Open()}
+	g := &guard{rules: access.Open()}
 	g.accounts.Store(&accounts{})
-	logins := []access.Login{{Name: nodeUser, Password: nodePassword, Super: true}}
+	logins := []access.Login{{Name: NodeUser, Password: nodePassword, Super: true}}
 	var rules []access.Rule
 	for _, u := range o.Users {
 		grants := o.Grants[u.Name]
@@ -57,10 +58,10 @@ func newGuard(o Options, nodePassword string) (*guard, error) {
 			return nil, fmt.Errorf("cannot grant permissions on the log to the unknown user %q; correct the user name", name)
 		}
 	}
-	if g.anonymous && !o.Reserved.Empty() {
+	if len(o.Users) == 0 && !o.Reserved.Empty() {
 		rules = append(rules, o.Reserved.Rules(anonymousUser)...)
 	}
-	if !g.anonymous && !o.Reserved.Empty() {
+	if len(o.Users) > 0 && !o.Reserved.Empty() {
 		// Grants may be wider than what is reserved, which is the node's.
 		for _, r := range o.Reserved.Rules("*") {
 			if r.Deny {
@@ -89,6 +90,8 @@ type session struct {
 	who      *atomic.Pointer[access.Principal]
 	admitted bool // requests other than those of open handlers are served
 	login    login
+
+	mustSignIn error // why the client was not admitted anonymously, or nil
 }
 
 func (s *session) principal() access.Principal {
@@ -105,20 +108,13 @@ func (s *session) admit(p access.Principal) {
 }
 
 // newSession begins the session of a connection.
-func (g *guard) newSession(c *conn) session {
-	s := session{who: new(atomic.Pointer[access.Principal])}
-	s.admit(access.Principal{})
-	if g.anonymous && !c.via.secure && local(c.nc.RemoteAddr()) {
-		s.admit(access.Principal{Name: anonymousUser})
+func (s *server) newSession(c *conn) session {
+	begun := session{who: new(atomic.Pointer[access.Principal]), mustSignIn: s.checkAnonymous(c)}
+	begun.admit(access.Principal{})
+	if begun.mustSignIn == nil {
+		begun.admit(access.Principal{Name: anonymousUser})
 	}
-	return s
-}
-
-// local reports whether a client runs on this machine. A connection without a
-// socket does.
-func local(a net.Addr) bool {
-	tcp, ok := a.(*net.TCPAddr)
-	return !ok || tcp.IP.IsLoopback()
+	return begun
 }
 
 // admits reports whether requests other than those of open handlers are

@@ -21,7 +21,7 @@ func as256(user, password string) sasl.Mechanism {
 	return scram.Auth{User: user, Pass: password}.AsSha256Mechanism()
 }
 
-func (s *server) node() sasl.Mechanism { return as256(nodeUser, s.password) }
+func (s *server) node() sasl.Mechanism { return as256(NodeUser, s.password) }
 
 // tryProduce reports what a record to the topic comes to.
 func tryProduce(t *testing.T, cl *kgo.Client, topic string) error {
@@ -228,7 +228,7 @@ func TestWithUsersOnlyTheyConnect(t *testing.T) {
 		"unknown user":   {as256("eve", "first"), false},
 		"anonymous":      {as256(anonymousUser, "first"), false},
 		"plain":          {plain.Auth{User: "ana", Pass: "first"}.AsMechanism(), false},
-		"plain, no word": {plain.Auth{User: nodeUser, Pass: ""}.AsMechanism(), false},
+		"plain, no word": {plain.Auth{User: NodeUser, Pass: ""}.AsMechanism(), false},
 	} {
 		opts := []kgo.Opt{kgo.RequestRetries(0), kgo.RetryTimeout(time.Second)}
 		if c.mechanism != nil {

@@ -183,7 +183,7 @@ func TestAnonymousConnectionBecomesTheNodes(t *testing.T) {
 	s := start(t, Options{Reserved: access.Reserved{Private: []string{"secret"}}})
 	w := dial(t, s)
 	node := dial(t, s)
-	if resp := login256(t, node, nodeUser, s.password); resp.ErrorCode != 0 {
+	if resp := login256(t, node, NodeUser, s.password); resp.ErrorCode != 0 {
 		t.Fatalf("%v", kerr.ErrorForCode(resp.ErrorCode))
 	}
 	req := kmsg.NewPtrCreateTopicsRequest()
@@ -196,7 +196,7 @@ func TestAnonymousConnectionBecomesTheNodes(t *testing.T) {
 	if n := topicsShown(w); n != 0 {
 		t.Errorf("%d topics shown", n)
 	}
-	login256(t, w, nodeUser, s.password)
+	login256(t, w, NodeUser, s.password)
 	if n := topicsShown(w); n != 1 {
 		t.Errorf("%d topics shown to the node", n)
 	}

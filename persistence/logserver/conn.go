@@ -89,7 +89,7 @@ func newConn(s *server, nc net.Conn, via *endpoint) *conn {
 		server: s, nc: nc, via: via, ctx: ctx, cancel: cancel,
 		fetch: make(chan struct{}, 1), wake: make(chan struct{}, 1), room: make(chan struct{}, 1),
 	}
-	c.session = s.guard.newSession(c)
+	c.session = s.newSession(c)
 	return c
 }
 

@@ -65,6 +65,7 @@ func (c *conn) decode(f frame) (*request, error) {
 	h := f.handler
 	r := &request{conn: c, handler: h, header: f.header, ctx: c.ctx, body: kmsg.RequestForKey(f.header.key)}
 	if !h.open && !c.server.guard.admits(c) {
+		c.server.refuseAnonymous(c)
 		return nil, fmt.Errorf("the client sent a %s request before it authenticated; configure SASL in the Kafka client", h.key.Name())
 	}
 	if f.header.version < h.min || f.header.version > h.max {

@@ -19,6 +19,7 @@
 //     SyncWrites, they survive a crash of the process, but not a crash of the machine.
 //   - Each connection is limited in its number of requests, its memory use, and how long it can
 //     delay other connections.
+//   - A client must sign in, unless it runs as the server's operating system user or as root.
 //   - Malformed input closes only the connection that sent it.
 //
 // The server does not replicate data. It never starts on a directory that another process has

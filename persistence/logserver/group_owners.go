@@ -90,7 +90,7 @@ func (s *server) MayUseGroup(user, group string) bool {
 	named := s.namedFor(group)
 	owner, owned := s.owners.of(group)
 	switch {
-	case named == nodeUser, group == "", len(group) > maxOwnedName:
+	case named == NodeUser, group == "", len(group) > maxOwnedName:
 		return false
 	case owned && owner.User == user:
 		return true

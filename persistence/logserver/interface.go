@@ -22,7 +22,7 @@ type Server interface {
 	Credentials() Credentials
 	// Dial connects a client of the same process without a socket, whatever the
 	// address; it suits kgo.Dialer. Such a connection counts towards
-	// MaxConnections and is served like one of a loopback address, without TLS.
+	// MaxConnections and is served like one of the server's own operating system user, without TLS.
 	Dial(ctx context.Context, network, address string) (net.Conn, error)
 	// Trouble says why the log takes no records at present, nil while it does.
 	Trouble() error

@@ -13,6 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/goleak"
+
+	"github.com/gemello/gemello/internal/sockowner"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -29,6 +31,9 @@ func start(t testing.TB, o Options) *server {
 	t.Helper()
 	if o.Dir == "" {
 		o.Dir, o.FS = "log", vfs.NewMem()
+	}
+	if !sockowner.Supported {
+		o.TrustUnknownOwners = true
 	}
 	s, err := startServer(bounded(t), o)
 	if err != nil {

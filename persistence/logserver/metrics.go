@@ -14,6 +14,7 @@ type metrics struct {
 	fetched     prometheus.Counter
 	throttled   prometheus.Counter
 	refused     prometheus.Counter
+	anonymous   prometheus.Counter
 	panics      prometheus.Counter
 }
 
@@ -34,13 +35,14 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 		fetched:   counter("fetch_bytes_total", "Bytes of record batches that the embedded log sent to consumers."),
 		throttled: counter("requests_throttled_total", "Requests that had to wait, and fetches that returned less data, because the embedded log was low on memory."),
 		refused:   counter("connections_refused_total", "Connections that the embedded log closed because the client sent invalid data or did not read its responses."),
+		anonymous: counter("anonymous_refused_total", "Connections that the embedded log closed because the client had to sign in and did not."),
 		panics:    counter("request_panics_total", "Requests that failed because of a bug in the embedded log. Please report any value above 0."),
 	}
 	if r == nil {
 		return m, nil
 	}
 	for _, c := range []prometheus.Collector{
-		m.connections, m.accepted, m.requests, m.received, m.sent, m.appends, m.appended, m.fetched, m.throttled, m.refused, m.panics,
+		m.connections, m.accepted, m.requests, m.received, m.sent, m.appends, m.appended, m.fetched, m.throttled, m.refused, m.anonymous, m.panics,
 	} {
 		if err := r.Register(c); err != nil {
 			return nil, err

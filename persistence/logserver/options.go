@@ -44,8 +44,15 @@ type Options struct {
 	TLS *tls.Config
 	// Users, when set, are the only ones who may connect, with
 	// SCRAM-SHA-256 or -512; they may do everything. Required unless Listen is
-	// a loopback address.
+	// a loopback address. Without Users, only clients that run as the server's
+	// operating system user or as root need not sign in.
 	Users []User
+	// ShareSecret lets nodes in other processes sign in as NodeUser, with a password
+	// that the server keeps in Dir, on the disk; see NodeFlags. It has no effect with Users.
+	ShareSecret bool
+	// TrustUnknownOwners admits every client on a loopback address if the system cannot
+	// tell who runs it. It is for tests and benchmarks, whose logs hold nobody's data.
+	TrustUnknownOwners bool
 	// Grants say what a user may do; one without any may do everything.
 	Grants map[string][]access.Grant
 	// RefreshAccounts, if set, is called when a client logs in with a name that is not one of
@@ -53,7 +60,7 @@ type Options struct {
 	// this option, the server accepts no connection before the first call of SetAccounts.
 	RefreshAccounts func(context.Context) error
 	// Reserved names are for clients of the server's own process alone. If it
-	// is empty, those without credentials may do everything.
+	// is empty, those who need no credentials may do everything.
 	Reserved access.Reserved
 	// Retention and RetentionBytes bound what is kept of topics that are not
 	// compacted: age, for topics that don't set their own, and size of all of
@@ -141,8 +148,8 @@ func (u User) String() string { return u.Name }
 func (u User) GoString() string { return u.Name }
 
 const (
-	// nodeUser is who clients of the server's own process are.
-	nodeUser = "gemello-node"
+	// NodeUser is who clients of the server's own process are, and those that know its shared secret.
+	NodeUser = "gemello-node"
 	// anonymousUser is who a client is that does not authenticate.
 	anonymousUser = "ANONYMOUS"
 )
@@ -188,7 +195,7 @@ func (o Options) validate() error {
 		if u.Name == "" || u.Password == "" {
 			return fmt.Errorf("log user %q: name and password must not be empty", u.Name)
 		}
-		if u.Name == nodeUser || u.Name == anonymousUser {
+		if u.Name == NodeUser || u.Name == anonymousUser {
 			return fmt.Errorf("log user %q: the name is reserved; choose another name", u.Name)
 		}
 	}

@@ -70,7 +70,7 @@ func (s *server) holderOf(c *conn, p access.Principal) share.Holder {
 			return share.Admin(p.Name)
 		}
 	case c.inProcess():
-		return share.Admin(nodeUser)
+		return share.Admin(NodeUser)
 	case p.Name == "", p.Name == anonymousUser:
 		return share.Address(c.nc.RemoteAddr().String())
 	case p.Super, s.guard.writesFor(p, all.hub):

@@ -3,7 +3,6 @@ package logserver
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -25,7 +24,7 @@ type server struct {
 	opts      Options
 	lock      *dirLock
 	endpoints []endpoint // at least one
-	password  string     // of nodeUser
+	password  string     // of NodeUser
 
 	log     *storage.Log
 	metrics *metrics
@@ -98,8 +97,7 @@ func startServer(ctx context.Context, o Options) (_ *server, err error) {
 		return nil, err
 	}
 	s := &server{
-		opts:     o,
-		password: rand.Text(),
+		opts: o,
 		// Each listener holds one while it waits for a connection.
 		slots:    make(chan struct{}, o.MaxConnections+len(o.More)),
 		informed: make(chan struct{}),
@@ -143,6 +141,9 @@ func (s *server) start(ctx context.Context) error {
 		host, port, bad := splitHostPort(cmp.Or(e.Advertise, e.Listener.Addr().String()))
 		s.endpoints = append(s.endpoints, endpoint{listener: e.Listener, host: host, port: port, tls: cmp.Or(e.TLS, s.opts.TLS), secure: e.TLS != nil, names: e.Names})
 		err = errors.Join(err, bad)
+	}
+	if err == nil {
+		s.password, err = s.opts.nodePassword()
 	}
 	if err == nil {
 		s.guard, err = newGuard(s.opts, s.password)
@@ -290,7 +291,7 @@ func (s *server) Addrs() []string {
 }
 
 func (s *server) Credentials() Credentials {
-	return Credentials{Mechanism: "SCRAM-SHA-256", User: nodeUser, Password: s.password}
+	return Credentials{Mechanism: nodeMechanism, User: NodeUser, Password: s.password}
 }
 
 func (s *server) Close() error {

@@ -39,7 +39,7 @@ func TestStartRefusesInOneLineWithARemedy(t *testing.T) {
 		"no host to tell":        {Options{Dir: t.TempDir(), Listen: ":0", Users: []User{{"u", "p"}}}, "listen on a specific host"},
 		"no port to tell":        {Options{Dir: t.TempDir(), Advertise: "log.example:kafka"}, "expected host:port"},
 		"user without password":  {Options{Dir: t.TempDir(), Users: []User{{Name: "u"}}}, "must not be empty"},
-		"user with our name":     {Options{Dir: t.TempDir(), Users: []User{{nodeUser, "p"}}}, "reserved"},
+		"user with our name":     {Options{Dir: t.TempDir(), Users: []User{{NodeUser, "p"}}}, "reserved"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, err := Start(bounded(t), c.o)

@@ -54,7 +54,7 @@ func Start(t testing.TB, o Options) (*eventlog.Log, logserver.Server) {
 func Serve(t testing.TB, o Options) logserver.Server {
 	t.Helper()
 	options := logserver.Options{
-		Dir: o.Dir, Clock: o.Clock, SyncWrites: o.SyncWrites,
+		Dir: o.Dir, Clock: o.Clock, SyncWrites: o.SyncWrites, TrustUnknownOwners: true,
 		Retention: o.Retention, Housekeeping: o.Housekeeping, Users: o.Users, Grants: o.Grants,
 	}
 	if o.Dir == "" {

@@ -51,7 +51,7 @@ func (l *Lossy) Copy() (setBack func(first func(*eventlog.Log))) {
 }
 
 func (l *Lossy) serve() logserver.Server {
-	server, err := logserver.Start(l.t.Context(), logserver.Options{Dir: "log", FS: l.disk, SyncWrites: true})
+	server, err := logserver.Start(l.t.Context(), logserver.Options{Dir: "log", FS: l.disk, SyncWrites: true, TrustUnknownOwners: true})
 	if err != nil {
 		l.t.Fatal(err)
 	}

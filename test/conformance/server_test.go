@@ -14,7 +14,7 @@ func startOwn() (addr string, stop func() error, err error) {
 	if err != nil {
 		return "", nil, err
 	}
-	s, err := logserver.Start(context.Background(), logserver.Options{Dir: dir, SyncWrites: true})
+	s, err := logserver.Start(context.Background(), logserver.Options{Dir: dir, SyncWrites: true, TrustUnknownOwners: true})
 	if err != nil {
 		return "", nil, errors.Join(err, os.RemoveAll(dir))
 	}

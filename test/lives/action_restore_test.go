@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/gemello/gemello/persistence/logserver"
 	"github.com/gemello/gemello/test/lives/model"
 )
 
@@ -120,7 +121,7 @@ func (l *life) restoreFrom(b *savedBackup) {
 		l.log.shutDown()
 		l.check(os.RemoveAll(l.log.dir))
 		l.startLog()
-		c = c.with("--kafka", logAddress, "--log.retention", l.Retention.String())
+		c = c.with("--kafka", logAddress, "--log.retention", l.Retention.String()).with(logserver.NodeFlags(l.log.dir)...)
 	}
 	l.run(c)
 

@@ -9,10 +9,13 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
 )
 
 func (l *life) newConsumer(topic string, option kgo.Opt) *kgo.Client {
+	login := l.logCredentials()
 	client, err := kgo.NewClient(option, kgo.SeedBrokers(l.kafkaAddress()), kgo.Dialer(l.outside.DialContext),
+		kgo.SASL(scram.Auth{User: login.User, Pass: login.Password}.AsSha256Mechanism()),
 		kgo.ConsumeTopics(topic), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.DisableClientMetrics())
 	l.check(err)
 	return client

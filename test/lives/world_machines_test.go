@@ -31,6 +31,9 @@ const (
 	hostName   = "hub.test"
 )
 
+// The users file of a node's own log has one user.
+const logUsersFile, logReader, logReaderPassword = "log-users", "consumer", "battery-staple"
+
 // syncTime is how long the log takes to sync its disk. Without it, no kill could hit a commit.
 const syncTime = 2 * time.Millisecond
 
@@ -75,6 +78,7 @@ type logProcess struct{ process }
 
 func (l *life) startMachines() {
 	l.writeCertificate()
+	l.check(os.WriteFile(l.path(logUsersFile), []byte(logReader+":"+logReaderPassword+" read:*\n"), 0o600))
 	if l.hasSeparateLog() {
 		l.log = &logProcess{process{dir: l.path("log")}}
 		l.startLog()
@@ -135,7 +139,11 @@ func (l *life) configOf(n *node) *config.Config {
 	c.Archive.Dir = l.archiveDir()
 
 	if l.hasSeparateLog() {
+		login := l.logCredentials()
 		c.Log.Kafka = []string{logAddress}
+		c.Log.SASL = config.KafkaSASL{Mechanism: login.Mechanism, User: login.User, Password: login.Password}
+	} else {
+		c.Log.AuthFile = l.path(logUsersFile)
 	}
 	if l.Nodes > 1 {
 		c.Cluster.Listen = n.ip() + ":7946"
@@ -189,9 +197,21 @@ func (l *life) startLog() {
 
 	server, err := logusers.Start(context.Background(), logserver.Options{
 		Dir: l.log.dir, FS: logserver.SlowDisk(syncTime), SyncWrites: true, Retention: l.Retention, Listener: listener, Logger: l.logger("log"),
+		ShareSecret: true,
 	}, config.Default().Hub)
 	l.check(err)
 	l.log.stop = func() { l.check(server.Close()) }
+}
+
+// logCredentials returns what a Kafka client signs in with, because a connection in memory has no owner.
+func (l *life) logCredentials() logserver.Credentials {
+	if !l.hasSeparateLog() {
+		return logserver.Credentials{Mechanism: "SCRAM-SHA-256", User: logReader, Password: logReaderPassword}
+	}
+
+	login, err := logserver.NodeCredentials(l.log.dir)
+	l.check(err)
+	return login
 }
 
 func (l *life) kafkaAddress() string {

@@ -57,7 +57,7 @@ func TestRemediesWorkOnAFullDiskAndAreAudited(t *testing.T) {
 
 func TestANodeReportsWhatTheSizeLimitOfASeparateLogDeletes(t *testing.T) {
 	slowInParallel(t)
-	log, err := logserver.Start(t.Context(), logserver.Options{Dir: t.TempDir(), Listen: "127.0.0.1:0", RetentionBytes: 4 << 20, Housekeeping: 100 * time.Millisecond})
+	log, err := logserver.Start(t.Context(), logserver.Options{Dir: t.TempDir(), TrustUnknownOwners: true, RetentionBytes: 4 << 20, Housekeeping: 100 * time.Millisecond})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/cmd/gemello/root"
+	"github.com/gemello/gemello/hub/child"
 	"github.com/gemello/gemello/internal/dev/testbuild"
 	"github.com/gemello/gemello/internal/nodelist"
 )
@@ -69,7 +70,7 @@ func (s Shell) app(stdout, stderr io.Writer) *cli.App {
 // environ returns the shell's variables. Unless they name a list of running nodes, the list is off, because
 // the processes of tests must not appear among the user's nodes.
 func (s Shell) environ() []string {
-	all := []string{nodelist.Off}
+	all := []string{nodelist.Off, child.TrustUnknownOwners}
 	for name, value := range s.Env {
 		all = append(all, name+"="+value)
 	}

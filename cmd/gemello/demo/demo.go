@@ -99,7 +99,7 @@ func Run(ctx context.Context, info *datadir.RunInfo, stdout io.Writer, logger *s
 // printDemo prints what the user can try next.
 func printDemo(w io.Writer, info *datadir.RunInfo, self string) {
 	fmt.Fprintf(w, `gemello is running with %d simulated devices at %d sites. Try these commands in another terminal:
-%sMetrics are at %s, and Kafka clients read results at %s.
+%sMetrics are at %s, and Kafka clients read results at %s (see "topic connect").
 MQTT is on port %s and HTTPS on port %s. Press Ctrl-C to stop the demo.
 `, demoDevices, len(demoSites()), demoSuggestions(self, filepath.Dir(info.TokenFile))+psqlSuggestion(self, filepath.Dir(info.TokenFile), info),
 		metricsURL(info), first(info.Kafka), info.Port("mqtts"), info.Port("https"))

@@ -24,6 +24,8 @@ import (
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/internal/wholefile"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/eventlog/signin"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 // HubWindow closes every second, so that a gap in the results is visible.
@@ -64,7 +66,7 @@ func RunHub(ctx context.Context, d *Hub, nodes int) error {
 		return err
 	}
 	log, seed, err := child.StartLog(ctx, d.childOptions("log"), d.Binary,
-		"--data", filepath.Join(d.Dir, "log"), "--listen", "127.0.0.1:0", "--log-level", "warn", "--"+cli.ParentFlagName)
+		"--data", d.logDir(), "--listen", "127.0.0.1:0", "--log-level", "warn", "--"+cli.ParentFlagName)
 	if err != nil {
 		if ctx.Err() != nil {
 			return nil
@@ -92,6 +94,8 @@ func RunHub(ctx context.Context, d *Hub, nodes int) error {
 	}
 	return nil
 }
+
+func (d *Hub) logDir() string { return filepath.Join(d.Dir, "log") }
 
 // prepare gives each node a directory and a name, and all the hub's key.
 func (d *Hub) prepare(nodes int) error {
@@ -146,7 +150,12 @@ func (d *Hub) show(ctx context.Context) error {
 			return nil
 		}
 	}
-	log, err := eventlog.Open(ctx, eventlog.Options{Seeds: []string{d.seed}, ClientID: "gemello-demo", Logger: d.Logger})
+	login, err := logserver.NodeCredentials(d.logDir())
+	if err != nil {
+		return err
+	}
+	sasl := signin.SASL{Mechanism: login.Mechanism, User: login.User, Password: login.Password}
+	log, err := eventlog.Open(ctx, eventlog.Options{Seeds: []string{d.seed}, SASL: sasl, ClientID: "gemello-demo", Logger: d.Logger})
 	if err != nil {
 		return err
 	}
@@ -184,7 +193,7 @@ func (d *Hub) print(self string) {
 	}
 	fmt.Fprintf(&b, "Metrics are at %s.\n", strings.Join(metrics, ", "))
 	fmt.Fprintf(&b, "A killed node restarts after %v. You can also try these commands, with the data directory of any node:\n", d.Restart)
-	fmt.Fprintf(&b, "%sKafka clients read results at %s. MQTT is on the ports %s. Press Ctrl-C to stop the demo.\n",
+	fmt.Fprintf(&b, "%sKafka clients read results at %s (see \"topic connect\"). MQTT is on the ports %s. Press Ctrl-C to stop the demo.\n",
 		demoSuggestions(self, first(data))+first(psql), d.seed, strings.Join(mqtt, ", "))
 	d.say("%s", strings.TrimSuffix(b.String(), "\n"))
 }

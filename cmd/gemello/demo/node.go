@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/freeport"
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 // demoNode is a node of a Hub. It outlives its processes.
@@ -103,6 +104,7 @@ func (d *Hub) nodeArgs(n *demoNode) ([]string, error) {
 	}
 	args := append([]string{"serve", "--demo", "--" + cli.ParentFlagName}, d.Args...)
 	args = append(args, "--data", n.data, "--log.kafka", d.seed, "--cluster.listen", gossip, "--secrets.key_file", filepath.Join(d.Dir, datadir.HubKeyFile))
+	args = append(args, logserver.NodeFlags(d.logDir())...)
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, name := range []string{"mqtts", "amqps", "https", "postgres"} {

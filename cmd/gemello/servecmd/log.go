@@ -31,8 +31,11 @@ func NewLogCmd(a *cli.App) *cobra.Command {
 		Short: "Run or inspect the embedded Kafka-compatible log",
 		Long: "Run the embedded Kafka-compatible log as a separate process, so that several nodes can share it. Start each " +
 			"node with --kafka ADDR to connect it to the log.\n\n" +
-			"On a loopback address, any local user can connect without a password. An address other than loopback requires --auth with " +
-			"a users file. Each line of that file has the form USER:PASSWORD [GRANT …], and lines that start with # are " +
+			"On Linux, programs that run as the same operating system user as the log, or as root, connect without a password. " +
+			"Other nodes, and all nodes on macOS and Windows, sign in with the secret that the log writes into its directory: " +
+			logserver.NodeFlags("DIR").String() + "\n\n" +
+			"An address other than loopback requires --auth with " +
+			"a users file, which replaces both ways to connect. Each line of that file has the form USER:PASSWORD [GRANT …], and lines that start with # are " +
 			"comments.\n\n" +
 			"A grant is read:PREFIX, write:PREFIX or admin:PREFIX, and applies to the topics whose names start with " +
 			"PREFIX. If a line in the users file lists no grants, that user can read and write every topic.\n\n" +
@@ -174,7 +177,7 @@ func (f *logFlags) options(logger *slog.Logger) (logserver.Options, error) {
 	o := logserver.Options{
 		Dir: f.data, SyncWrites: true, MaxTransactionTimeout: time.Duration(f.maxTransaction),
 		Retention: time.Duration(f.retention), RetentionBytes: int64(f.retentionBytes), Logger: logger,
-		Housekeeping: f.housekeeping,
+		Housekeeping: f.housekeeping, ShareSecret: true, TrustUnknownOwners: trustsUnknownOwners(f.app),
 	}
 	if f.syncDelay > 0 {
 		o.FS = logserver.SlowDisk(f.syncDelay)

@@ -23,6 +23,7 @@ import (
 	"github.com/gemello/gemello/cmd/gemello/demo"
 	"github.com/gemello/gemello/features"
 	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/hub/child"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/nodelist"
@@ -103,7 +104,14 @@ func NewServeCmd(a *cli.App) *cobra.Command {
 
 // unknownVariables returns the environment variables that look like configuration keys but are none.
 func unknownVariables(a *cli.App) []string {
-	return slices.DeleteFunc(config.UnknownVariables(a.Environ()), func(name string) bool { return name == nodelist.DirVariable })
+	return slices.DeleteFunc(config.UnknownVariables(a.Environ()), func(name string) bool {
+		return name == nodelist.DirVariable || name == child.TrustVariable
+	})
+}
+
+// trustsUnknownOwners reports whether a test or a benchmark has started the process with [child.TrustUnknownOwners].
+func trustsUnknownOwners(a *cli.App) bool {
+	return slices.Contains(a.Environ(), child.TrustUnknownOwners)
 }
 
 // server is one run of gemello serve or gemello edge run.
@@ -153,6 +161,7 @@ func (s *server) serve(ctx context.Context, cfg *config.Config) error {
 	if s.trial.retention > 0 {
 		cfg.Log.Retention = config.Duration(s.trial.retention)
 	}
+	cfg.Log.TrustUnknownOwners = trustsUnknownOwners(s.app)
 	ready := make(chan *datadir.RunInfo, 1)
 	var g run.Group
 	o := hub.Options{

@@ -29,6 +29,7 @@ func newTopicConnectCmd(a *cli.App) *cobra.Command {
 	}
 	cmd.Long = "Print the settings that Kafka clients need to read a topic, with working code for kcat, Python and Java. " +
 		"The settings use the Kafka port with TLS if log.listen_tls is set.\n\n" +
+		"A program must sign in as a user of the hub, unless it runs on Linux as the hub's operating system user or as root. Name that user of the hub with --user.\n\n" +
 		"The code contains no secret. It reads the user's secret from the environment variable KAFKA_PASSWORD."
 	f := cli.AddAdminFlags(a, cmd)
 	only := cmd.Flags().String("client", "", "print only the code for this client: "+strings.Join(connectClients, ", "))

@@ -33,6 +33,7 @@ func Node(host string) *config.Config {
 	c := config.Default()
 	c.Hostnames = []string{host}
 	c.Log.Listen = config.Addresses{net.JoinHostPort(host, "0")}
+	c.Log.TrustUnknownOwners = true
 	c.Listeners = config.ListenersConfig{MQTTS: ":0", Admin: net.JoinHostPort(host, "0")}
 	return c
 }
