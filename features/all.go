@@ -79,7 +79,7 @@ func All(o Options) []hub.Feature {
 		schemaregistry.Feature(),
 		delivery.Feature(&outputs, delivery.Needs{MQTT: broker.Publisher, Announcer: rules.Announcer, Fields: types.Fields, Units: types.Units, Tables: past.Reader, Commits: commits}, o.Sink),
 		history.Feature(&past, history.Needs{
-			Types: types.Stored, TypeOf: importType(&types), Fields: types.Fields, Doubts: repairs.Doubts, SoFar: repairs.SoFar, Commits: commits,
+			Types: types.Stored, TypeOf: importType(&types), Fields: types.Fields, Doubts: repairs.Doubts, SoFar: repairs.SoFar, Commits: commits, Backups: &saved,
 		}, o.History),
 		dashboards.Feature(),
 		sso.Feature(),

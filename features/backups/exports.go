@@ -14,6 +14,11 @@ import (
 // Exports is what the feature offers to other features. The feature fills it in each time it opens.
 type Exports struct{ service *service }
 
+// HasLocation reports whether the node knows where its backups are. It does no I/O.
+func (e *Exports) HasLocation() bool {
+	return e.service != nil && cmp.Or(e.service.configured(), e.service.lastLocation()) != ""
+}
+
 // OpenBackups returns a finder for single files in the hub's backups, which the caller must close. An empty location
 // is backup.location, or else that of the last backup. If s3 is nil, a bucket is reached by the node's backup.s3 keys.
 // The error wraps [device.ErrArgument] if the location is unusable.

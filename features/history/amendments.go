@@ -48,7 +48,19 @@ func newAmendments(p *hub.Parts, needs Needs, past pastsql.Service, rewriting *r
 
 // fileCorrections implements [amend.Options.File].
 func (w *rewriter) fileCorrections(ctx context.Context, devices []string, arrived windows.Span) error {
-	return w.Refile(ctx, devices, arrived, func(row *history.Row, _ int64) ([]byte, error) { return w.Corrected(row) })
+	set, err := w.corrections.Known()
+	if err != nil {
+		return err
+	}
+
+	// Any other row may have a correction of which a restore has lost the record. No repair would follow its end.
+	unfiled := set.Unfiled(devices, arrived)
+	return w.Refile(ctx, devices, arrived, func(row *history.Row, _ int64) ([]byte, error) {
+		if !unfiled[string(row.Key)].HasMillis(row.Time) {
+			return row.Readings, nil
+		}
+		return w.Corrected(row)
+	})
 }
 
 // Corrected implements [pastsql.Rewriter].

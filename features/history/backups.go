@@ -89,7 +89,7 @@ func (e *Exports) BackupFiles(ctx context.Context) (files []backupstore.Source, 
 			return nil, release, err
 		}
 	}
-	return append(files, backupstore.FromMemory(datadir.HistoryDir+"/"+restoredCopyFile, nil)), release, nil
+	return append(files, backupstore.FromMemory(datadir.HistoryDir+"/"+datadir.RestoredCopyFile, nil)), release, nil
 }
 
 // appendFiles appends a manifest and its files.

@@ -7,9 +7,13 @@ import (
 	"sync"
 	"time"
 
+	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/features/history/recorder"
 	"github.com/gemello/gemello/features/history/statusapi"
+	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
 )
 
 const (
@@ -30,9 +34,10 @@ type damage struct {
 }
 
 type finding struct {
-	source   string
-	vanished bool      // the finding is about the source's whole folder
-	due      time.Time // of the next check
+	source       string
+	vanished     bool      // the finding is about the source's whole folder
+	isInNoBackup bool      // gemello history restore has looked for the file in vain
+	due          time.Time // of the next check
 }
 
 func (d *damage) note(file string, f finding) {
@@ -44,6 +49,18 @@ func (d *damage) note(file string, f finding) {
 	if _, known := d.files[file]; !known && len(d.files) < maxDamagedFiles {
 		d.files[file] = f
 	}
+}
+
+// put is like note, but replaces what is known about the file.
+func (d *damage) put(file string, f finding) {
+	d.forget(file)
+	d.note(file, f)
+}
+
+func (d *damage) forget(file string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	delete(d.files, file)
 }
 
 func (d *damage) findings() map[string]finding {
@@ -59,23 +76,27 @@ func (d *damage) recheck(ctx context.Context, resolved func(ctx context.Context,
 		if began.Before(f.due) {
 			continue
 		}
-		ok := resolved(ctx, file, f)
-		f.due = began.Add(min(recheckPause*time.Since(began), 2*recheckTimeout))
+		if resolved(ctx, file, f) {
+			d.forget(file)
+			continue
+		}
+
 		d.mu.Lock()
-		if d.files[file] = f; ok {
-			delete(d.files, file)
+		if current, known := d.files[file]; known { // a restore may have changed the finding meanwhile
+			current.due = began.Add(min(recheckPause*time.Since(began), 2*recheckTimeout))
+			d.files[file] = current
 		}
 		d.mu.Unlock()
 	}
 }
 
-func (d *damage) problems() (list []statusapi.Problem) {
-	files := d.findings()
+func (k *keeper) damageProblems() (list []statusapi.Problem) {
+	files := k.damage.findings()
 	for _, file := range slices.Sorted(maps.Keys(files)) {
 		if f := files[file]; f.vanished {
-			list = append(list, vanished(f.source, file))
+			list = append(list, vanished(f.source, file, k.saved.HasLocation()))
 		} else {
-			list = append(list, damagedFile(f.source, file))
+			list = append(list, damagedFile(f.source, file, k.adviceOnLoss(f)))
 		}
 	}
 	return list
@@ -92,7 +113,36 @@ func (k *keeper) resolved(ctx context.Context, file string, f finding) bool {
 		still, err := k.recorder.Vanished(ctx, f.source)
 		return err == nil && !still
 	}
-	return k.recorder.Recheck(ctx, f.source, file) == nil
+	return k.takeBack(ctx, f.source, file) == nil
+}
+
+// takeBack returns nil if a file, given by its path or URL, is readable again or is not part of the history. The node
+// that records also gives the file the corrections that have passed it by.
+func (k *keeper) takeBack(ctx context.Context, source, file string) error {
+	if err := k.recorder.Recheck(ctx, source, file); err != nil || source != history.Devices || !k.recording() {
+		return err
+	}
+
+	files, err := k.recorder.Files()
+	i := slices.IndexFunc(files, func(f manifest.File) bool { return k.store.Locate(source, f.Name) == file })
+	if i < 0 {
+		return err
+	}
+	return k.rewriting.recorrect(ctx, files[i].Arrived())
+}
+
+// recorrect applies the present corrections to the files of some arrival times, and starts the repairs for any change.
+func (w *rewriter) recorrect(ctx context.Context, arrived windows.Span) error {
+	facts, err := w.Facts.Load(ctx, history.Devices)
+	if err != nil {
+		return err
+	}
+
+	ignore := func(pastsql.Piece) error { return nil }
+	return w.Rewrite(ctx, pastsql.Rewrite{
+		Arrived: arrived.Common(facts.Rewritten.Span()), Prepare: ignore, Done: ignore,
+		Read: func(row *history.Row, _ int64) ([]byte, error) { return w.Corrected(row) },
+	})
 }
 
 // inspect looks for lost files and for files that are back, until ctx ends. It has its own goroutine,

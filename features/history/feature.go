@@ -53,6 +53,7 @@ type Needs struct {
 	SoFar pastsql.SoFar
 	// Commits lets a backup hold back the manifests.
 	Commits *commitgate.Gate
+	Backups Backups
 }
 
 // Feature returns the feature that keeps and reads the history. If adapt is not nil, it changes the
@@ -74,6 +75,7 @@ func open(p *hub.Parts, exports *Exports, needs Needs, adapt func(*recorder.Opti
 	rewriting := &rewriter{p: p, deletions: deletions.NewStore(p.Actors.SharedSettings()), corrections: corrections.NewStore(p.Actors.SharedSettings())}
 	hooks := &hub.Hooks{Histories: registry, Rewriter: rewriting}
 	var state statusapi.History = off(reason)
+	var restorer statusapi.Restorer = off(reason)
 	reading := reader.Options{
 		Log: p.Log, Hub: p.Config.Hub, CacheBytes: memoryShare(p), Facts: witness.Store{Settings: p.Actors.SharedSettings()}.Load,
 		Setback: func() windows.Span { return setback.Lost(p.Actors.SharedSettings()) }, Overlay: rewriting.correct,
@@ -86,6 +88,7 @@ func open(p *hub.Parts, exports *Exports, needs Needs, adapt func(*recorder.Opti
 		if err != nil {
 			return nil, err
 		}
+		restorer, k.readerOf = k, readerWith(reading, rewriting.deletions)
 		state, reading.Store, reading.HasHistory, reading.OnDamage = k, k.store, k.hasHistory, k.noteDamage
 		reading.HasMirror, reading.OnMirrorDamage = k.mirrors.Has, k.discardMirror
 		hooks.Health = k.components
@@ -121,9 +124,17 @@ func open(p *hub.Parts, exports *Exports, needs Needs, adapt func(*recorder.Opti
 	hooks.Calls = append(calls(p.Node, edit.keeper), queries.Running.Calls()...)
 	hooks.AdminRoutes = func(a *api.Admin) []rest.Route {
 		edits := editapi.Routes(editapi.Options{Editor: edit, Types: needs.Types(), Now: queries.Options.Now, Endless: a.Endless})
-		return slices.Concat(queries.Routes(a), statusapi.Routes(state, a.Endless), edits, rewriting.amendments.Routes(a.Endless))
+		return slices.Concat(queries.Routes(a), statusapi.Routes(state, a.Endless), statusapi.RestoreRoutes(restorer, a.Endless), edits, rewriting.amendments.Routes(a.Endless))
 	}
 	return hooks, nil
+}
+
+// readerWith returns [keeper.readerOf].
+func readerWith(o reader.Options, deleted *deletions.Store) func(*manifest.Store) history.Reader {
+	return func(files *manifest.Store) history.Reader {
+		o.Store = files
+		return reader.Hiding{Reader: reader.New(o), Deleted: deleted.Load}
+	}
 }
 
 // memoryShare returns how many bytes the rows that wait for a file, and the cached footers, may each take.
@@ -143,6 +154,7 @@ func openKeeper(p *hub.Parts, needs Needs, registry *topics.Registry, deleted *d
 		p: p, location: location, topics: registry, deleted: deleted, sharing: watchSharing(p, location), metrics: newMetrics(p.Registerer),
 		mirrors: topics.NewMirrors(p.Actors.SharedSettings()), store: manifest.NewStore(location, hubID), lastRecorded: p.Clock.Now(), settled: make(chan struct{}),
 		reading: share.New(share.Options{Size: 2, Reserved: 1, PerHolder: 1, Waiting: math.MaxInt}),
+		saved:   needs.Backups, rewriting: rewriting,
 	}
 	k.shared.Store(k.sharing == nil)
 	k.role = p.Lead(lead.Job{Name: "history", Run: func(ctx context.Context) { k.lead(ctx, rewriting) }})

@@ -93,6 +93,8 @@ func (k *keeper) tryFlush(ctx context.Context, r *flushRequest) (added int64, er
 		return 0, err
 	case r.Staged != nil:
 		return k.recorder.Adopt(ctx, r.ID, *r.Staged, recorder.Origin{Import: r.Import, Created: k.created})
+	case r.GiveUp != nil:
+		return 0, k.giveUp(ctx, r.GiveUp)
 	case r.Undo != "":
 		return k.recorder.Undo(ctx, r.ID, r.Undo)
 	}

@@ -58,7 +58,15 @@ type keeper struct {
 	shared atomic.Bool // all nodes are known to use the same location
 	ran    bool        // run has been called, so the node did not fail to start
 
-	settled chan struct{} // closed when no restored copy waits to be moved to the location
+	saved     Backups
+	rewriting *rewriter
+	// readerOf returns a reader of the log and of the files in any store. That reader does not wait for settled.
+	readerOf func(*manifest.Store) history.Reader
+
+	settled   chan struct{}         // closed when no restored copy waits to be moved to the location
+	settleErr atomic.Pointer[error] // of the last attempt to move it
+	hasAside  atomic.Bool           // the location has a history that a restore has set aside
+	restoring sync.Mutex            // held while a request restores or deletes files
 
 	lastDropped time.Time // see dropDeletions
 
@@ -83,8 +91,12 @@ func (k *keeper) sources() []recorder.Source {
 	return list
 }
 
-// hasHistory reports whether a query reads the files of a source, or only the log.
+// hasHistory reports whether a query reads the files of a source, or only the log. It holds all queries back until a
+// restored history is at the location.
 func (k *keeper) hasHistory(ctx context.Context, source string) (bool, error) {
+	if err := k.awaitSettled(ctx); err != nil {
+		return false, err
+	}
 	if source == history.Devices {
 		return true, nil
 	}
@@ -93,6 +105,7 @@ func (k *keeper) hasHistory(ctx context.Context, source string) (bool, error) {
 
 func (k *keeper) noteDamage(source string, e *history.FileError) {
 	k.damage.note(e.Name, finding{source: source})
+	e.Advice = k.adviceOnLoss(k.damage.findings()[e.Name])
 }
 
 // recording reports whether this node should write the files now.

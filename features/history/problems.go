@@ -2,12 +2,15 @@ package history
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/features/history/statusapi"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/persistence/disk"
 	"github.com/gemello/gemello/persistence/history"
 )
@@ -58,17 +61,48 @@ func missingTopic(topic string) statusapi.Problem {
 	}
 }
 
-func damagedFile(source, file string) statusapi.Problem {
+func restoreCommand() shellword.Command { return shellword.Gemello("history", "restore") }
+func giveUpCommand() shellword.Command  { return restoreCommand().With("--give-up") }
+
+// adviceOnLoss says what to do about a file that is missing or damaged.
+func (k *keeper) adviceOnLoss(f finding) string {
+	if k.saved.HasLocation() && !f.isInNoBackup {
+		return fmt.Sprintf("run '%s' to take the file from a backup", restoreCommand())
+	}
+	return fmt.Sprintf("put the file back from a copy, or name the location of a backup that has it in %s LOCATION; to do without the file, run '%s'",
+		restoreCommand(), giveUpCommand())
+}
+
+func damagedFile(source, file, advice string) statusapi.Problem {
 	return statusapi.Problem{
-		Code: statusapi.DamagedFile, Source: source, Detail: file,
-		Message: "a file of the history is damaged or missing", Next: "restore the file from your copy of the history",
+		Code: statusapi.DamagedFile, Source: source, Detail: file, Message: "a file of the history is damaged or missing", Next: advice,
 	}
 }
 
-func vanished(source, folder string) statusapi.Problem {
+// orLostManifest gives a problem the right words if its error says that the source has lost its manifests.
+func (k *keeper) orLostManifest(p statusapi.Problem, err error) statusapi.Problem {
+	if manifest.IsLost(err) {
+		p.Message, p.Next = "the list of the history's files is damaged or missing", k.adviceOnLoss(finding{})
+	}
+	return p
+}
+
+func vanished(source, folder string, hasBackups bool) statusapi.Problem {
+	next := "mount or restore history.location"
+	if hasBackups {
+		next = fmt.Sprintf("mount history.location, or run '%s'", restoreCommand())
+	}
+
 	return statusapi.Problem{
 		Code: statusapi.DamagedFile, Source: source, Detail: folder,
-		Message: "the files of the history have disappeared", Next: "mount or restore history.location; otherwise, the history begins again with the records in the log",
+		Message: "the files of the history have disappeared", Next: next + "; otherwise, the history begins again with the records in the log",
+	}
+}
+
+func setAside(folder string) statusapi.Problem {
+	return statusapi.Problem{
+		Code: statusapi.SetAside, Detail: folder, Message: "a restore has set another history aside",
+		Next: "copy what you need of its files, and then run 'gemello history delete-set-aside'",
 	}
 }
 
@@ -123,8 +157,11 @@ func (k *keeper) components() []api.Component {
 	}
 	p := k.problems[max(slices.IndexFunc(k.problems, func(p statusapi.Problem) bool { return p.Waits() }), 0)]
 	c := api.Component{Name: "history", State: api.Degraded, Since: k.since, Cause: p.Message, Next: p.Next, Impact: "some queries of the past fail"}
-	if p.Waits() {
+	switch {
+	case p.Waits():
 		c.Impact = "new records wait in the log; the history gets a gap if the log's retention deletes them first"
+	case p.Code == statusapi.SetAside:
+		c.Impact = "its files take space, never expire, and keep the readings that you delete"
 	}
 	return []api.Component{c}
 }

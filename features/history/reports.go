@@ -28,6 +28,8 @@ type flushRequest struct {
 	Import history.Import `json:"import,omitzero"`
 	// Undo, if it is set, is the ID of an import whose rows are to be removed.
 	Undo string `json:"undo,omitempty"`
+	// GiveUp, if it is set, is to be taken out of the history.
+	GiveUp *lostFile `json:"giveUp,omitempty"`
 }
 
 // report has what only one node knows about the history.

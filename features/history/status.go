@@ -63,10 +63,11 @@ func (k *keeper) readSources(ctx context.Context) (sources []statusapi.Source, p
 			all.Go(func() { errs[i] = k.readSource(ctx, &sources[i]) })
 		}
 	}
+	all.Go(func() { k.lookForAside(ctx) })
 	all.Wait()
 	for i, err := range errs {
 		if err != nil {
-			problems = append(problems, unreadable(sources[i].Source, err))
+			problems = append(problems, k.orLostManifest(unreadable(sources[i].Source, err), err))
 		}
 	}
 	return sources, problems
@@ -108,11 +109,18 @@ func (k *keeper) report() report {
 		k.mu.Unlock()
 		for _, s := range k.sourcesWithMirrors() {
 			if err := k.recorder.Trouble(s.Name).Err; err != nil && !errors.Is(err, eventlog.ErrNoTopic) {
-				r.Problems = append(r.Problems, failure(s.Name, err))
+				r.Problems = append(r.Problems, k.orLostManifest(failure(s.Name, err), err))
 			}
 		}
 	}
-	r.Problems = append(r.Problems, k.damage.problems()...)
+	if err := k.settleErr.Load(); err != nil && !k.isSettled() {
+		r.Problems = append(r.Problems, failure(history.Devices, *err))
+	}
+
+	r.Problems = append(r.Problems, k.damageProblems()...)
+	if r.Recording && k.hasAside.Load() { // the other nodes do not look for it regularly
+		r.Problems = append(r.Problems, setAside(k.location.Locate(asideDir)))
+	}
 	return r
 }
 
@@ -134,7 +142,7 @@ func (k *keeper) survey(ctx context.Context) (node string, problems []statusapi.
 	now := k.p.Clock.Now()
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if node != "" {
+	if node != "" || !k.isSettled() {
 		k.lastRecorded = now
 	}
 	if cause := k.apart(); cause != "" {
@@ -162,4 +170,12 @@ func (o off) Status(context.Context) statusapi.Status {
 
 func (o off) Flush(context.Context, bool) error {
 	return fmt.Errorf("%w: there is no history to flush, because %s", device.ErrArgument, string(o))
+}
+
+func (o off) Restore(context.Context, statusapi.RestoreRequest, device.Audit) (statusapi.Restored, error) {
+	return statusapi.Restored{}, fmt.Errorf("%w: there is no history to restore, because %s", device.ErrArgument, string(o))
+}
+
+func (o off) DeleteSetAside(context.Context, device.Audit) (statusapi.DeletedAside, error) {
+	return statusapi.DeletedAside{}, fmt.Errorf("%w: there is no history to delete, because %s", device.ErrArgument, string(o))
 }

@@ -1,11 +1,13 @@
 package backupstore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 )
 
 // ErrNoCopy means that no backup has an intact copy of a file.
@@ -64,6 +66,18 @@ func (f *Finder) index(ctx context.Context, hubKey []byte) error {
 		return fmt.Errorf("%s has no backup of this hub; give the location that gemello backup --to or backup.location names", f.reader.Files.Locate(""))
 	}
 	return nil
+}
+
+// Names returns the names of the files in a folder, those of the newest backup first.
+func (f *Finder) Names(folder string) (names []string) {
+	for name := range f.copies {
+		if strings.HasPrefix(name, folder) {
+			names = append(names, name)
+		}
+	}
+
+	slices.SortFunc(names, func(a, b string) int { return cmp.Compare(f.copies[b][0].backup, f.copies[a][0].backup) })
+	return names
 }
 
 // Copy writes the newest intact copy of a file of the data directory, and returns the number of its backup. A copy is

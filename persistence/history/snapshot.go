@@ -147,6 +147,8 @@ const (
 type FileError struct {
 	Name string // the file's path or URL
 	Err  error
+	// Advice says how to get the file back or to do without it. It may be empty, and has no path.
+	Advice string
 }
 
 func (e *FileError) Error() string {

@@ -1,6 +1,11 @@
 package doubts
 
-import "github.com/gemello/gemello/windows/reasons"
+import (
+	"fmt"
+
+	"github.com/gemello/gemello/internal/shellword"
+	"github.com/gemello/gemello/windows/reasons"
+)
 
 // Remedy is what ends a doubt.
 type Remedy string
@@ -21,6 +26,8 @@ func (d Doubt) Remedy() Remedy {
 		return Wait
 	case d.Cause.Code == reasons.NeedsReread && d.Obstacle.Code == "":
 		return Reread
+	case d.Obstacle.Code == reasons.LostFile: // the file may be back, and a repair finds out what is true now
+		return Repair
 	case d.Obstacle.NeedsForce():
 		return Force
 	case d.Obstacle.Code == "" || d.Obstacle.MayPass():
@@ -30,16 +37,16 @@ func (d Doubt) Remedy() Remedy {
 }
 
 // Command returns the command of the doubt's remedy. For a pending doubt, that command waits for the repair.
-func (d Doubt) Command() string {
-	repair := "gemello pipeline repair " + d.Pipeline
+func (d Doubt) Command() shellword.Command {
+	repair := shellword.Gemello("pipeline", "repair", d.Pipeline)
 
 	switch d.Remedy() {
 	case Reread:
-		return "gemello type reread " + d.Cause.Subject
+		return shellword.Gemello("type", "reread", d.Cause.Subject)
 	case Force:
-		return repair + " --force"
+		return repair.With("--force")
 	case Accept:
-		return repair + " --accept"
+		return repair.With("--accept")
 	case Wait, Repair:
 	}
 	return repair
@@ -47,20 +54,25 @@ func (d Doubt) Command() string {
 
 // Advice tells the owner how to end the doubt.
 func (d Doubt) Advice() string {
+	run := fmt.Sprintf("run '%s'", d.Command())
+
 	switch d.Remedy() {
 	case Wait:
-		return "run '" + d.Command() + "' to see what it waits for"
+		return run + " to see what it waits for"
 	case Reread:
-		return "run '" + d.Command() + "'"
+		return run
 	case Force: // that command loses values, so it is not offered ready to paste
 		plain := Doubt{State: d.State, Pipeline: d.Pipeline}
-		return "run '" + plain.Command() + "' with --force to write them anyway, or with --accept to keep them"
+		return fmt.Sprintf("run '%s' with --force to write them anyway, or with --accept to keep them", plain.Command())
 	case Accept:
 		if d.Obstacle.Code == reasons.LostToRestore {
-			return "if the devices upload them again, a repair counts them; then run '" + d.Command() + "'"
+			return "if the devices upload them again, a repair counts them; then " + run
 		}
-		return "to keep them as they are, run '" + d.Command() + "'"
+		return "to keep them as they are, " + run
 	case Repair:
+		if d.Obstacle.Code == reasons.LostFile {
+			run = "once the file is back or given up, " + run
+		}
 	}
-	return "run '" + d.Command() + "' to compute them again, or add --accept to keep them"
+	return run + " to compute them again, or add --accept to keep them"
 }

@@ -31,7 +31,7 @@ var texts = map[Code]string{
 	LostToExpiry:     "records have expired from the history",
 	LostToSizeLimit:  "records were deleted to stay within history.max_bytes",
 	LostInGap:        "the history has a gap",
-	LostFile:         "a file of the history is missing or damaged",
+	LostFile:         "a file of the history was missing or damaged",
 	LostToCompaction: "the topic is compacted",
 	LostWithTopic:    "the hub was restored, or the topic was created again",
 	LostToRestore:    "a restore has lost messages of that time",

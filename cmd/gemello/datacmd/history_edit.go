@@ -29,8 +29,8 @@ func NewHistoryCmds(a *cli.App) *cobra.Command {
 
 // AllowDeviceNamedLikeCommand makes "gemello history import" and "gemello history delete" print the history
 // of the device with that ID, as they did before those subcommands existed. Each subcommand needs an
-// argument, so a command line that is valid for their parent cannot mean them. The exceptions are "gemello history
-// imports" and "corrections", which print their lists unless there is such a device.
+// argument, so a command line that is valid for their parent cannot mean them. The exceptions, such as "gemello history
+// imports" and "restore", run unless there is such a device.
 func AllowDeviceNamedLikeCommand(a *cli.App, root *cobra.Command, args []string) {
 	sub, rest, err := root.Find(args)
 	if err != nil || !sub.HasParent() || cli.CommandName(sub.Parent()) != "history" || slices.Contains(rest, "-h") || slices.Contains(rest, "--help") {
@@ -44,7 +44,10 @@ func AllowDeviceNamedLikeCommand(a *cli.App, root *cobra.Command, args []string)
 	show := parent.RunE
 	parent.RunE = func(cmd *cobra.Command, args []string) error {
 		err := show(cmd, args)
-		if client.StatusOf(err) == http.StatusNotFound && sub.ValidateArgs(nil) == nil && sub.ParseFlags(rest) == nil {
+
+		// A damaged file keeps the hub from telling whether there is such a device.
+		findsNoDevice := client.StatusOf(err) == http.StatusNotFound || client.StatusOf(err) >= http.StatusInternalServerError
+		if findsNoDevice && sub.ValidateArgs(nil) == nil && sub.ParseFlags(rest) == nil {
 			sub.SetContext(cmd.Context()) // cobra gives a context only to the command that it runs
 			return sub.RunE(cmd, nil)
 		}

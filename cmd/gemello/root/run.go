@@ -38,9 +38,10 @@ type section struct {
 func sections() []section {
 	type list = []func(*cli.App) *cobra.Command
 	edge := func(a *cli.App) *cobra.Command { return fleetcmd.NewEdgeCmd(a, servecmd.NewEdgeRunCmd(a)) }
+	history := func(a *cli.App) *cobra.Command { return backupcmd.AddHistoryCmds(a, datacmd.NewHistoryCmds(a)) }
 	return []section{
 		{"Devices", list{
-			devicecmd.NewDeviceCmd, datacmd.NewTypeCmd, devicecmd.NewTwinCmd, devicecmd.NewQueryCmd, datacmd.NewHistoryCmds,
+			devicecmd.NewDeviceCmd, datacmd.NewTypeCmd, devicecmd.NewTwinCmd, devicecmd.NewQueryCmd, history,
 			devicecmd.NewIndexCmd, devicecmd.NewMethodCmd, devicecmd.NewCommandCmd, devicecmd.NewJobCmd,
 			fleetcmd.NewConfigurationCmd, devicecmd.NewFileCmd, topiccmd.NewMQTTCmd, devicecmd.NewConnectionStringCmd,
 			devicecmd.NewTokenCmd, devicecmd.NewRefusalsCmd,

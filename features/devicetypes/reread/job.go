@@ -171,7 +171,7 @@ func (a *attempt) rewrite(ctx context.Context) (err error) {
 		}
 	}
 	if a.Damaged > 0 {
-		return fmt.Errorf("%d files of the history are missing or damaged, and keep their readings; see 'gemello history status'%.0w", a.Damaged, rest.ErrConflict)
+		return fmt.Errorf("%d files of the history are missing or damaged, and keep their readings; see 'gemello problems'%.0w", a.Damaged, rest.ErrConflict)
 	}
 	notes, err := a.unreadLatest(ctx, ids)
 	if err != nil {

@@ -58,6 +58,8 @@ func (r concealingReader) conceal(err error) error {
 	return &history.FileError{
 		Name: strings.TrimLeft(strings.TrimPrefix(failed.Name, r.location), `/\`),
 		Err:  fmt.Errorf("%s%.0w", reason, failed.Err),
+
+		Advice: failed.Advice,
 	}
 }
 

@@ -1,6 +1,7 @@
 package historyapi
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,7 +23,7 @@ import (
 // explain gives an error of a read the status and the advice that the client needs. ctx is the context
 // of the read. It returns nil for nil.
 func explain(ctx context.Context, err error) error {
-	_, unreadable := errors.AsType[*history.FileError](err)
+	file, unreadable := errors.AsType[*history.FileError](err)
 	_, invalid := errors.AsType[*syntax.Error](err)
 	_, overMemory := errors.AsType[*past.MemoryError](err)
 	_, overDisk := errors.AsType[*past.DiskError](err)
@@ -35,7 +36,8 @@ func explain(ctx context.Context, err error) error {
 	case ctx.Err() != nil: // any other client that is still there is told that its sign-in has ended
 		return fmt.Errorf("the request was canceled because the node is stopping; try again later%.0w", device.ErrUnavailable)
 	case unreadable && (errors.Is(err, rowfile.ErrDamaged) || errors.Is(err, fs.ErrNotExist)):
-		return fmt.Errorf("%w; restore the file from a backup, or read the other files with --skip-damaged (in the API, skipDamaged)%.0w", err, rest.ErrDamaged)
+		advice := cmp.Or(file.Advice, "see 'gemello problems'")
+		return fmt.Errorf("%w; %s; meanwhile, read the other files with --skip-damaged (in the API, skipDamaged)%.0w", err, advice, rest.ErrDamaged)
 	case unreadable:
 		return fmt.Errorf("%w; check the history's location with gemello status, and try again%.0w", err, device.ErrUnavailable)
 	case invalid:

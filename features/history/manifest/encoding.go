@@ -31,7 +31,8 @@ func Encode(m *Manifest) ([]byte, error) {
 	return append(outer, '\n'), err
 }
 
-func decode(data []byte) (*Manifest, error) {
+// Decode reads what [Encode] has written.
+func Decode(data []byte) (*Manifest, error) {
 	var e envelope
 	if err := json.Unmarshal(data, &e); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)

@@ -46,6 +46,8 @@ type Manifest struct {
 	// Removed is nil until files have expired. Use [Manifest.Removals] to read it.
 	Removed     []Removal   `json:"removed,omitempty"`
 	Unannounced Unannounced `json:"unannounced,omitzero"`
+	// Lost describes the files that the owner has given up. It is never changed in place.
+	Lost []Removal `json:"lost,omitempty"`
 	// Imports can also have imports whose files are gone. LastImport is the greatest number that was ever given.
 	Imports    history.Imports `json:"imports,omitempty"`
 	LastImport int32           `json:"lastImport,omitempty"`
@@ -90,6 +92,7 @@ const (
 	LogSetBack   Cause = "setback"   // the log lost its newest records
 	Expired      Cause = "keep"      // the files were older than the time to keep
 	SizeLimit    Cause = "size"      // the files were deleted to stay within the size limit
+	GivenUp      Cause = "damage"    // the file was missing or damaged, and the owner has given it up
 )
 
 // Position says how far a topic has been copied.

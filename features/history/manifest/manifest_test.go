@@ -36,7 +36,7 @@ func TestAManifestHasTheDocumentedBytes(t *testing.T) {
 			t.Errorf("the page lacks %s", text)
 		}
 	}
-	if decoded, err := decode(data); err != nil || !reflect.DeepEqual(decoded, m) {
+	if decoded, err := Decode(data); err != nil || !reflect.DeepEqual(decoded, m) {
 		t.Errorf("decoded %+v, %v", decoded, err)
 	}
 }
@@ -46,17 +46,17 @@ func TestNoChangedBitChangesAManifestUnnoticed(t *testing.T) {
 	for bit := range 8 * len(data) {
 		changed := slices.Clone(data)
 		changed[bit/8] ^= 1 << (bit % 8)
-		if m, err := decode(changed); err == nil && !reflect.DeepEqual(m, example()) {
+		if m, err := Decode(changed); err == nil && !reflect.DeepEqual(m, example()) {
 			t.Fatalf("%s was accepted", changed)
 		}
 	}
-	if _, err := decode([]byte(`{"version":2}`)); !errors.Is(err, errVersion) {
+	if _, err := Decode([]byte(`{"version":2}`)); !errors.Is(err, errVersion) {
 		t.Errorf("a later version gives %v", err)
 	}
 	m := example()
 	m.Files[0].Name = "../../devices/" + m.Files[0].Name
 	data, _ = Encode(m)
-	if _, err := decode(data); !errors.Is(err, ErrDamaged) {
+	if _, err := Decode(data); !errors.Is(err, ErrDamaged) {
 		t.Errorf("a file of another source gives %v", err)
 	}
 }
@@ -66,12 +66,12 @@ func FuzzDecode(f *testing.F) {
 	f.Add(data)
 	f.Fuzz(func(t *testing.T, data []byte) {
 		ParseFileName(string(data))
-		m, err := decode(data)
+		m, err := Decode(data)
 		if err != nil {
 			return
 		}
 		if data, err = Encode(m); err == nil {
-			_, err = decode(data)
+			_, err = Decode(data)
 		}
 		if err != nil {
 			t.Fatal(err)

@@ -32,6 +32,9 @@ func Folder(source string) string {
 	return "topics/" + source + "/"
 }
 
+// ManifestsOf returns the folder of a source's manifests within the location, with a final slash.
+func ManifestsOf(source string) string { return Folder(source) + manifestFolder }
+
 // RandomID returns a text that makes a name unique.
 func RandomID() string { return strings.ToLower(rand.Text()[:10]) }
 

@@ -32,3 +32,18 @@ func TestAnImportWithoutTimesIsNotStoredAsUnannounced(t *testing.T) {
 		t.Errorf("got %s, %v", got, err)
 	}
 }
+
+func TestGivenUpFilesAreStoredAndBounded(t *testing.T) {
+	var m Manifest
+	for i := range int64(maxRemovals + 1) {
+		f := File{Imported: i}
+		f.MinTime, f.MaxTime = 10*i, 10*i+1
+		m.GiveUp(f)
+	}
+
+	got, err := json.Marshal(m.Lost[:2])
+	want := `[{"arrived":{"from":0,"to":12},"cause":"damage"},{"arrived":{"from":20,"to":22},"imported":true,"cause":"damage"}]`
+	if err != nil || string(got) != want || len(m.Lost) != maxRemovals {
+		t.Errorf("%d losses begin with %s: %v", len(m.Lost), got, err)
+	}
+}

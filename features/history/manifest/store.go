@@ -44,7 +44,7 @@ func (s *Store) Locate(source, name string) string { return s.files.Locate(Folde
 
 // Names returns the names of a source's manifests, oldest first.
 func (s *Store) Names(ctx context.Context, source string) ([]string, error) {
-	listed, err := s.files.List(ctx, Folder(source)+manifestFolder)
+	listed, err := s.files.List(ctx, ManifestsOf(source))
 	var names []string
 	for _, f := range listed {
 		if name := strings.TrimPrefix(f.Name, Folder(source)); NumberOf(name) > 0 {
@@ -84,7 +84,7 @@ func (s *Store) Load(ctx context.Context, source string) (m *Manifest, newest st
 		}
 	}
 	if errors.Is(err, ErrDamaged) {
-		err = fmt.Errorf("%w; restore the file from a backup, or move the folder %s away to begin a new history", err, s.Locate(source, ""))
+		err = fmt.Errorf("%w; %s", err, restoreAdvice)
 	}
 	if err != nil {
 		return nil, "", &history.FileError{Name: s.Locate(source, newest), Err: err}
@@ -103,7 +103,7 @@ func (s *Store) CheckEmpty(ctx context.Context, source, prefix string) error {
 	if err == nil && hasFiles {
 		var names []string // the history may have begun since Load
 		if names, err = s.Names(ctx, source); err == nil && len(names) == 0 {
-			err = fmt.Errorf("%s has history files but no manifest; restore its folder _manifests, or move the files away to begin a new history", s.Locate(source, ""))
+			err = fmt.Errorf("%s has history files but no manifest; %s%.0w", s.Locate(source, ""), restoreAdvice, errNoManifest)
 		}
 	}
 	if err != nil {
@@ -134,7 +134,7 @@ func (s *Store) read(ctx context.Context, source, name string) (*Manifest, error
 	if n, err := f.ReadAt(data, 0); n < len(data) {
 		return nil, err
 	}
-	switch m, err = decode(data); {
+	switch m, err = Decode(data); {
 	case err != nil:
 		return nil, err
 	case m.Hub != s.hubID:

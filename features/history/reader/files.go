@@ -103,7 +103,7 @@ func (q *query) withFile(ctx context.Context, f *manifest.File, use func(destina
 	case ctx.Err() != nil:
 		return ctx.Err() // the file is not to blame
 	default:
-		lasting := errors.Is(failed, rowfile.ErrDamaged) || errors.Is(failed, fs.ErrNotExist)
+		lasting := manifest.IsFileLost(failed)
 		if q.mirror != nil {
 			return q.mirrorFailed(failed, lasting)
 		}

@@ -156,6 +156,9 @@ func (q *query) lossesOfHistory(log logLosses) []history.Loss {
 	for _, g := range slices.Concat(m.Gaps, q.resumed.Gaps) {
 		all = append(all, lossIn(g))
 	}
+	for _, r := range m.Lost {
+		all = append(all, history.Loss{Arrived: r.Arrived.Span(), Measured: r.Measured.Span(), Imported: r.Imported, Reason: reasons.LostInGap})
+	}
 	var copied []history.Loss
 	for _, r := range m.Removals() {
 		loss := history.Loss{Arrived: r.Arrived.Span(), Measured: r.Measured.Span(), Imported: r.Imported, Reason: reasonOf(r.Cause)}

@@ -36,8 +36,8 @@ type Options struct {
 	// OnMirrorDamage is OnDamage for the files of a mirror.
 	OnMirrorDamage func(topic string)
 
-	// OnDamage is called when a query finds that a file of the history is missing or damaged. It may
-	// be nil, and may be called from several goroutines.
+	// OnDamage is called when a query finds that a file of the history is missing or damaged, and may set the
+	// error's advice. It may be nil, and may be called from several goroutines.
 	OnDamage func(source string, e *history.FileError)
 	// Vanished reports whether a source without a manifest has had files at the location. It may be nil.
 	Vanished func(ctx context.Context, source string) (bool, error)

@@ -38,10 +38,21 @@ func (q *query) restores() []manifest.Gap {
 	return q.view.Restores()
 }
 
+// givenUp returns the gaps of the files that the owner has given up, unless they had no reading of the range.
+func (q *query) givenUp() (gaps []manifest.Gap) {
+	for _, r := range q.manifest.Lost {
+		isComparable := q.source == history.Devices && !r.Measured.IsZero() && !q.filter.Measured.IsZero()
+		if !isComparable || r.Measured.Span().Overlaps(q.filter.Measured) {
+			gaps = append(gaps, manifest.Gap{From: r.Arrived.From, To: r.Arrived.To - 1, Cause: r.Cause})
+		}
+	}
+	return gaps
+}
+
 func (q *query) gapWarnings() (all []warning.Coded) {
 	var known manifest.Manifest
 	if q.manifest != nil {
-		known.AddGaps(slices.Concat(q.manifest.Gaps, q.resumed.Gaps)...)
+		known.AddGaps(slices.Concat(q.manifest.Gaps, q.resumed.Gaps, q.givenUp())...)
 	} else if q.source == history.Devices { // the doubts of a topic say what it lacks
 		known.AddGaps(q.restores()...)
 	}
@@ -56,6 +67,8 @@ func (q *query) gapWarnings() (all []warning.Coded) {
 			return append(all, warning.Coded{Code: history.Gap, Message: message})
 		case g.Cause == manifest.LogRestored:
 			message += "the hub was restored from an earlier backup"
+		case g.Cause == manifest.GivenUp:
+			message += "a missing or damaged file of the history was given up"
 		case g.Cause == manifest.LogRetention:
 			message += "the log's retention deleted them before they were copied to the history"
 		case g.Cause == manifest.LogSetBack:

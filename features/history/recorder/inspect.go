@@ -3,10 +3,9 @@ package recorder
 import (
 	"context"
 	"slices"
-	"sync"
 
 	"github.com/gemello/gemello/features/history/manifest"
-	"github.com/gemello/gemello/features/history/rowfile"
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // Vanished reports whether a source has no manifest although it has had files at this location, as when
@@ -69,7 +68,7 @@ func (r *Recorder) Recheck(ctx context.Context, source, file string) error {
 		return nil
 	}
 	s := r.sessionOf(source)
-	if err := r.readWhole(ctx, source, &m.Files[i]); err != nil || s == nil || !m.Files[i].Damaged {
+	if err := r.o.Store.Verify(ctx, source, &m.Files[i]); err != nil || s == nil || !m.Files[i].Damaged {
 		return err
 	}
 	// A damaged file is in no running merge, so the change does not need the tidier's turn.
@@ -80,17 +79,34 @@ func (r *Recorder) Recheck(ctx context.Context, source, file string) error {
 	})
 }
 
-func (r *Recorder) readWhole(ctx context.Context, source string, f *manifest.File) error {
-	stored, err := r.o.Store.Files().Open(ctx, manifest.Folder(source)+f.Name)
-	if err != nil {
-		return err
+// GiveUp takes a lost file out of the history of a source, on the node that records. It may be repeated.
+func (r *Recorder) GiveUp(ctx context.Context, source, name string) error {
+	if s := r.sessionOf(source); s == nil || s.ctx.Err() != nil {
+		if err := r.FlushHistories(ctx); err != nil { // opens a session
+			return err
+		}
 	}
-	closeFile := sync.OnceFunc(func() { _ = stored.Close() }) // the file was only read
-	defer closeFile()
-	defer context.AfterFunc(ctx, closeFile)() // ends a read from a bucket that hangs
-	file, err := rowfile.Open(f.Name, stored, f.Summary)
-	if err != nil {
-		return err
-	}
-	return file.Verify(ctx)
+
+	defer pause.Wake(r.wakeTidier)
+	return r.tidyTurn.do(ctx, func() error {
+		s := r.sessionOf(source)
+		if s == nil {
+			return ErrSuperseded
+		}
+		return s.commit(ctx, func(m *manifest.Manifest) {
+			if i := slices.IndexFunc(m.Files, func(f manifest.File) bool { return f.Name == name }); i >= 0 {
+				m.GiveUp(m.Files[i])
+			}
+		})
+	})
+}
+
+// Pause ends the session of a source, and calls change while nothing is copied or merged. The next session continues
+// from the manifest that change leaves at the location.
+func (r *Recorder) Pause(ctx context.Context, source string, change func() error) error {
+	defer r.Wake()
+	return r.copyTurn.do(ctx, func() error {
+		r.dismiss(source)
+		return r.tidyTurn.do(ctx, change)
+	})
 }

@@ -3,7 +3,6 @@ package recorder
 import (
 	"context"
 	"errors"
-	"io/fs"
 	"math"
 	"slices"
 	"time"
@@ -225,7 +224,7 @@ func (s *session) change(ctx context.Context, name string, change func(*manifest
 // returned.
 func (s *session) setAside(ctx context.Context, inputs []manifest.File, err error) error {
 	failed, ok := errors.AsType[*history.FileError](err)
-	if !ok || !errors.Is(failed, rowfile.ErrDamaged) && !errors.Is(failed, fs.ErrNotExist) {
+	if !ok || !manifest.IsFileLost(failed) {
 		return err
 	}
 	for _, f := range inputs {

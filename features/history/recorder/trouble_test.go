@@ -257,7 +257,7 @@ func TestADamagedManifestIsReplacedByThePreviousOne(t *testing.T) {
 	}
 	r.trim(deviceLog)
 	n = r.node()
-	wantError(t, n.work(), "restore the file from a backup")
+	wantError(t, n.work(), "gemello history restore")
 	r.pass(time.Minute)
 	s := n.open(history.Devices, everything)
 	defer s.Close()

@@ -79,7 +79,10 @@ const (
 	NoRecorder   = "noRecorder"
 	DamagedFile  = "damagedFile"
 	MissingTopic = "missingTopic"
+	SetAside     = "setAside"
 )
 
 // Waits reports whether the problem keeps records from being copied to the history.
-func (p *Problem) Waits() bool { return p.Code != DamagedFile && p.Code != MissingTopic }
+func (p *Problem) Waits() bool {
+	return p.Code != DamagedFile && p.Code != MissingTopic && p.Code != SetAside
+}

@@ -85,6 +85,9 @@ func (f *Facts) withHistory(list []problemapi.Entry) []problemapi.Entry {
 		if h.Source != "" {
 			p.Subject = "history of " + h.Source
 		}
+		if h.Code == "setAside" { // nothing is wrong with the hub's own history
+			p.Severity = warning.Minor
+		}
 
 		text := h.Message
 		if h.Detail != "" {

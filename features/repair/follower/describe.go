@@ -64,7 +64,7 @@ func describeTable(p *pipelineapi.Pipeline, table doubts.Table, g *graph.Graph) 
 			shown := pipelineapi.DoubtfulWindows{
 				Table: table.Topic, Device: e.Device, To: e.Ends.Last().Time().UTC(), State: string(e.State),
 				Cause: string(e.Cause.Code), Obstacle: string(e.Obstacle.Code), Reason: table.Reason(e.Doubt),
-				Pipeline: e.Pipeline, Remedy: string(e.Remedy()), Command: e.Command(),
+				Pipeline: e.Pipeline, Remedy: string(e.Remedy()), Command: e.Command().String(),
 			}
 			if first := e.Ends.First(); first > 1 {
 				shown.From = first.Time().UTC()
