@@ -75,5 +75,8 @@ func (l *life) changeType(c command, t *model.Type) {
 // mayEdit reports whether the owner's temper allows a change of what the rows mean. A faultless owner
 // makes none once a part of the past cannot be computed again.
 func (l *life) mayEdit() bool {
+	if l.model.HasUnlistedCorrections() { // the model cannot tell which of them an edit would end
+		return false
+	}
 	return !l.isFaultless() || time.Since(l.born) < l.Keep-7*day
 }

@@ -32,8 +32,8 @@ func (dismiss) do(l *life) {
 
 // listedProblem is a problem of gemello problems.
 type listedProblem struct {
-	ID, Code, Subject, Severity, Message string
-	Affected, Events                     int64
+	ID, Code, Subject, Severity, Message, Action string
+	Affected, Events                             int64
 }
 
 func (l *life) listProblems() (list struct{ Problems, Dismissed []listedProblem }) {

@@ -36,6 +36,8 @@ type exactBackups struct {
 	complete []madeBackup
 	running  <-chan struct{} // closed when the newest command has ended; nil before the first
 	copying  chan struct{}   // gets a token while the node copies
+
+	hasUnreported bool // a kill may have hit the node after it had completed a backup that is newer than all others
 }
 
 func (exactBackup) pick(d *dice) []action {
@@ -98,8 +100,10 @@ func (l *life) startBackup(published <-chan struct{}) {
 			l.check(json.Unmarshal(out, &result))
 			made := <-taken
 			made.number = result.Number
-			b.complete = append(b.complete, made)
-		} else if !l.wasKilledSince(began) {
+			b.complete, b.hasUnreported = append(b.complete, made), false
+		} else if l.wasKilledSince(began) {
+			b.hasUnreported = true
+		} else {
 			l.check(failure)
 		}
 	}()
@@ -140,6 +144,8 @@ func (l *life) wasKilledSince(t time.Time) bool { return !l.lastKill.Before(t) }
 type exactRestore struct {
 	Back int           // how many later backups there are
 	Down time.Duration // between the loss of the node and the restore
+	// Newest leaves out --at, so that the hub continues a history that is apart. It has no effect unless the model can follow.
+	Newest bool
 }
 
 func (exactRestore) pick(d *dice) (actions []action) {
@@ -147,10 +153,15 @@ func (exactRestore) pick(d *dice) (actions []action) {
 		return nil
 	}
 
+	a := exactRestore{Back: oneOf(d, 0, 0, 1, 2)}
 	if !d.chance(3) {
 		actions = append(exactBackup{}.pick(d), oneOf[action](d, send{}, routine{}, wait{}, upload{}).pick(d)...)
 	}
-	a := exactRestore{Back: oneOf(d, 0, 0, 1, 2)}
+	if d.Apart { // a change of the past reaches the files that outlast the node
+		change := oneOf[action](d, voidReadings{}, correctReading{}, erase{}, importReadings{}, undoImport{}, reread{})
+		actions = append(append(actions, change.pick(d)...), flush{Merge: true})
+		a.Newest = a.Back == 0 && !d.chance(3)
+	}
 	if d.chance(3) {
 		a.Down = d.between(time.Minute, 2*day)
 	}
@@ -169,17 +180,34 @@ func (a exactRestore) do(l *life) {
 	b, n := all[max(len(all)-1-a.Back, 0)], l.nodes[0]
 
 	l.confirmReadings()
+
+	isNewest := a.Newest && a.Back == 0 && !l.exact.hasUnreported
+	continues := isNewest && l.Apart && l.model.CanContinue(b.model, time.Since(b.made)+a.Down)
+	if continues {
+		flush{Merge: true}.do(l) // otherwise the files may lack the newest corrections and erasures
+	}
+
 	l.stopAllNodes()
 	l.check(os.RemoveAll(n.dir))
 	if a.Down > 0 {
 		l.leap(a.Down)
 	}
 
-	l.run(gemello("restore", l.path("backups"), "--at", strconv.Itoa(b.number), "--data", n.dir))
+	c, restored := gemello("restore", l.path("backups"), "--data", n.dir), l.model.Continued
+	if !continues {
+		c, restored = c.with("--at", strconv.Itoa(b.number)), l.model.Resumed
+	}
+	l.run(c)
+
 	l.Partitions = b.partitions
-	l.model = l.model.Resumed(b.model, model.Span{From: b.made, To: time.Now()})
+	l.model = restored(b.model, model.Span{From: b.made, To: time.Now()})
 	l.webhook.setBack(b.posted)
 	l.startNode(n)
 	l.awaitReady()
 	l.confirmReadings()
+
+	if l.Apart && l.Owner == obedient {
+		elapse(inspectTime)
+		l.followHistoryAdvice("historySetAside", "history", "delete-set-aside")
+	}
 }

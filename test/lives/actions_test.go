@@ -92,6 +92,7 @@ func actionKinds() []actionKind {
 		{"stop-log", 3, stopLog{}},
 		{"add-partitions", 2, addPartitions{}},
 		{"damage-file", 3, damageFile{}},
+		{"lose-file", 3, loseFile{}},
 	}
 }
 

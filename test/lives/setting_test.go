@@ -28,6 +28,7 @@ type setting struct {
 	Retention  time.Duration `required:"true"` // of the log
 	Keep       time.Duration `required:"true"` // of the history
 	Broker     bool          // mqtt.broker, which only bridges need
+	Apart      bool          // the history of a single node is outside its data directory
 }
 
 func (s setting) validate() error {
@@ -55,6 +56,7 @@ func pickSetting(d *dice, nodes int) setting {
 		s.Log = "separate"
 	}
 	s.Broker = d.chance(3)
+	s.Apart = nodes == 1 && d.chance(2)
 
 	// The hub warns about a log that is shorter than a window with its HOLD.
 	if s.isFaultless() {

@@ -56,13 +56,20 @@ func (p *process) shutDown() {
 func (l *life) kill(p *process) {
 	synctest.Wait()
 	l.lastKill = time.Now()
-	copied := p.dir + ".killed"
-	l.copyDir(p.dir, copied)
+	dirs := []string{p.dir}
+	if l.Apart && !l.hasSeparateLog() { // no cut keeps the node from its own log
+		dirs = append(dirs, l.historyDir())
+	}
+	for _, dir := range dirs {
+		l.copyDir(dir, dir+".killed")
+	}
 	p.host.Kill()
 
 	p.shutDown()
-	l.check(os.RemoveAll(p.dir))
-	l.check(os.Rename(copied, p.dir))
+	for _, dir := range dirs {
+		l.check(os.RemoveAll(dir))
+		l.check(os.Rename(dir+".killed", dir))
+	}
 }
 
 type node struct {
@@ -79,6 +86,9 @@ type logProcess struct{ process }
 func (l *life) startMachines() {
 	l.writeCertificate()
 	l.check(os.WriteFile(l.path(logUsersFile), []byte(logReader+":"+logReaderPassword+" read:*\n"), 0o600))
+	if l.Apart {
+		l.check(os.MkdirAll(l.historyDir(), 0o700))
+	}
 	if l.hasSeparateLog() {
 		l.log = &logProcess{process{dir: l.path("log")}}
 		l.startLog()
@@ -112,7 +122,7 @@ func (l *life) nextNode() *node {
 }
 
 func (l *life) historyDir() string {
-	if l.Nodes > 1 {
+	if l.Nodes > 1 || l.Apart {
 		return l.path("history")
 	}
 	return filepath.Join(l.nodes[0].dir, "history")

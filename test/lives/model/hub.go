@@ -27,6 +27,8 @@ type Hub struct {
 
 	Readings []Reading
 	Events   []Event
+
+	unlistedCorrections bool
 }
 
 // New returns the model of an empty hub.

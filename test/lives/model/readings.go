@@ -98,7 +98,8 @@ type Reading struct {
 	Lost    bool // in a restore, or in an outage that outlasts the log
 	Expired bool // the hub has said so
 
-	// AfterBackup is set if a restore has gone back to a time before the reading. Such a reading is also lost.
+	// AfterBackup is set if a restore has gone back to a time before the reading. Such a reading is also lost, unless
+	// the hub has continued its history.
 	AfterBackup bool
 }
 
