@@ -101,6 +101,10 @@ func (m *move) run(ctx context.Context) error {
 		}
 
 		status := client.StatusOf(err)
+		if status == http.StatusNotFound {
+			return fmt.Errorf("cannot move the readings of %s: %w", m.from, err)
+		}
+
 		mayPass := status == http.StatusConflict || status == http.StatusServiceUnavailable || errors.Is(err, errNotCopied)
 		if !mayPass || attempt == moveAttempts || !pause.For(ctx, time.Second) {
 			return fmt.Errorf("cannot move the readings of %s; none is lost, and the move continues if you repeat the command: %w", m.from, err)
@@ -142,7 +146,7 @@ func (m *move) attempt(ctx context.Context) (out moved, _ error) {
 type exported struct {
 	lines    []byte
 	messages int64
-	untyped  int64     // the messages that no driver has read
+	untyped  int64     // the messages that no driver has read, or will read again
 	last     time.Time // of arrival
 }
 
@@ -161,9 +165,9 @@ func (m *move) export(ctx context.Context, id string, query url.Values) (*export
 	e := &exported{lines: all.data[:0]}
 	for line := range bytes.Lines(all.data) {
 		var message struct {
-			Time     time.Time
-			Voided   bool
-			Readings json.RawMessage
+			Time              time.Time
+			Voided, Corrected bool
+			Readings          json.RawMessage
 		}
 		if err := json.Unmarshal(line, &message); err != nil {
 			return nil, fmt.Errorf("cannot decode the export of %s: %w", id, err)
@@ -174,7 +178,7 @@ func (m *move) export(ctx context.Context, id string, query url.Values) (*export
 
 		e.lines = append(e.lines, line...)
 		e.messages++
-		if message.Readings == nil {
+		if message.Readings == nil || message.Corrected {
 			e.untyped++
 		}
 		if message.Time.After(e.last) {
@@ -271,7 +275,11 @@ func (m *move) post(ctx context.Context, path string, body []byte, out any) erro
 		return err
 	}
 	defer resp.Body.Close()
-	return json.NewDecoder(resp.Body).Decode(out)
+
+	if err := json.NewDecoder(resp.Body).Decode(out); err != nil {
+		return fmt.Errorf("cannot read the response to POST %s: %w", path, err)
+	}
+	return nil
 }
 
 func (m *move) print(out moved) error {

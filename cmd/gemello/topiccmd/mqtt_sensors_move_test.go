@@ -1,6 +1,7 @@
 package topiccmd_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/cmd/gemello/cmdtest"
+	"github.com/gemello/gemello/features/history/amend"
 )
 
 // sensorHistories is a node whose devices have imported readings.
@@ -44,7 +46,8 @@ func (h sensorHistories) add(id string, values ...int) {
 func (h sensorHistories) values(id string) string {
 	h.t.Helper()
 	csv := h.Must(h.t, "sql", "SELECT v FROM devices WHERE deviceId = '"+id+"' ORDER BY v", "--from", "3d", "--format", "csv")
-	return strings.TrimSpace(strings.TrimPrefix(strings.Join(strings.Fields(csv), " "), "v"))
+	_, rows, _ := strings.Cut(csv, "\n")
+	return strings.Join(strings.Fields(rows), " ")
 }
 
 func (h sensorHistories) want(id, values string) {
@@ -139,9 +142,15 @@ func TestAMoveVoidsNoReadingThatArrivesMeanwhile(t *testing.T) {
 func TestAMoveKeepsTheOriginalsOfVoidedCopies(t *testing.T) {
 	h := startSensorHistories(t)
 	h.Must(t, "device", "create", "new")
+	h.Must(t, "device", "create", "old")
 	h.add("old", 1, 2)
-	h.add("new", 1)
+	h.Must(t, "mqtt", "sensors", "move", "old", "new")
 	h.Must(t, "history", "void", "new", "--from", "3d", "--to", "now")
+	var list amend.List
+	if err := json.Unmarshal([]byte(h.Must(t, "history", "corrections", "--device", "old", "--json")), &list); err != nil {
+		t.Fatal(err)
+	}
+	h.Must(t, "history", "corrections", "undo", list.Corrections[0].ID)
 
 	h.Expect(t, cli.ExitFailed, "", "mqtt sensors move old new", "none is lost", "gemello history corrections --device new")
 	h.want("old", "1 2")
