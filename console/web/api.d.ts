@@ -1046,6 +1046,13 @@ export interface components {
             module?: string;
             /** @description At most 500 bytes, for the list of corrections and the audit trail. */
             reason?: string;
+            /**
+             * Format: date-time
+             * @description Change only the messages that arrived before this time.
+             */
+            arrivedBefore?: string;
+            /** @description Change nothing, and return status 409, if more messages than this would change. */
+            maxMessages?: number;
             /** @description Count the readings, but change nothing. */
             dryRun?: boolean;
         };
@@ -1091,6 +1098,8 @@ export interface components {
             correction: components["schemas"]["Correction"];
             /** @description Number of changed readings. */
             readings: number;
+            /** @description Number of the messages that have those readings. It is absent for an undo. */
+            messages?: number;
             /** @description The first five changed readings. An undo has none. */
             examples?: {
                 /**
