@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/mapping/barevalue"
+	"github.com/gemello/gemello/ingest/mapping/tasmota"
 	"github.com/gemello/gemello/internal/jsonscan"
 )
 
@@ -37,7 +38,8 @@ type Telemetry struct {
 	Field string // the name that a bare value was given, or ""
 }
 
-// Converter turns publications into telemetry. The zero value keeps each payload as it is.
+// Converter turns publications into telemetry. The zero value keeps each payload as it is, unless
+// [tasmota.Redact] finds a secret in it.
 type Converter struct {
 	// WrapValues turns a bare value, such as 21.5, into a JSON object with one field.
 	WrapValues bool
@@ -53,6 +55,8 @@ type Converter struct {
 // Convert returns the telemetry of the device that m names. For a connection's own message, only m.Name
 // is set. The error wraps ingest.ErrTooLarge or ingest.ErrInvalid, and is about the properties.
 func (c Converter) Convert(p Publication, m Match) (Telemetry, error) {
+	p.Payload = tasmota.Redact(p.Topic, p.Payload)
+
 	if c.WrapValues && !barevalue.StartsDocument(p.Payload) && (c.Bridged || !p.isRecordsOrBytes()) {
 		field := cmp.Or(c.field(p.Topic, m), "value")
 		if object, ok := barevalue.Wrap(field, p.Payload); ok {

@@ -4,6 +4,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/gemello/gemello/ingest/mapping/tasmota"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
 )
 
@@ -41,8 +42,12 @@ type Message struct {
 	Truncated bool `json:"truncated,omitempty"` // Payload has only the first bytes
 }
 
-// describe returns a message in the form of a response.
-func (s *selection) describe(m *bus.Message) Message {
+// describe returns a message in the form of a response. The reader may not have been a subscriber at the
+// time of the message, so Tasmota's passwords are left out.
+func (s *selection) describe(original *bus.Message) Message {
+	m := *original
+	m.Payload = tasmota.Redact(m.Topic, m.Payload)
+
 	out := Message{
 		Topic: m.Topic, Position: m.Offset, Time: time.UnixMilli(m.Time).UTC(), QoS: m.QoS, Retain: m.Retain, Size: len(m.Payload),
 		Truncated: len(m.Payload) > s.payloadBytes,

@@ -78,6 +78,7 @@ func (s *Store) MapLogin(ctx context.Context, name, generation string, all []map
 	b := s.newBatch(ctx, emit)
 	b.rules = s.current.Load().rulesOfLogin(name, generation)
 
+	all, _ = b.withoutAnswers(all, nil)
 	for i := range all {
 		b.unread = all[i:]
 		b.distribute(ctx, nil)

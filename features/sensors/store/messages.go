@@ -25,6 +25,8 @@ func (s *Store) Map(ctx context.Context, from registry.Telemetry, all []mapping.
 	b := s.newBatch(ctx, emit)
 	b.gatewayID = from.DeviceID
 	b.rules = s.current.Load().byGateway[gateway{from.DeviceID, from.GenerationID}]
+
+	all, own = b.withoutAnswers(all, own)
 	for i := range all {
 		b.unread = all[i:]
 		if kept, ok := b.distribute(ctx, &own[i]); ok {
@@ -58,9 +60,10 @@ type batch struct {
 }
 
 // split returns the first rule that finds a sensor in a publication, or else a rule that matches the topic, or nil.
-func (b *batch) split(p mapping.Publication) (found *rule, parts mapping.Split) {
+// planned has the names of the sensors that are about to be created.
+func (b *batch) split(p mapping.Publication, planned map[*rule][]string) (found *rule, parts mapping.Split) {
 	for _, r := range b.rules {
-		if s, ok := r.pattern.Split(p); ok {
+		if s, ok := r.pattern.Split(p); ok && !b.repeatsSensor(r, &s, p, planned[r]) {
 			found, parts = r, s
 		}
 		if parts.Len() > 0 {
@@ -73,7 +76,7 @@ func (b *batch) split(p mapping.Publication) (found *rule, parts mapping.Split) 
 // distribute emits the sensors' parts of the current publication, and returns what stays the gateway's own.
 // own is nil for a shared login, which keeps nothing.
 func (b *batch) distribute(ctx context.Context, own *ingest.Message) (*ingest.Message, bool) {
-	r, parts := b.split(b.unread[0])
+	r, parts := b.split(b.unread[0], nil)
 	if r == nil {
 		for _, tried := range b.rules {
 			b.count(tried, Unmatched, b.unread[0].Topic, nil)
@@ -152,7 +155,7 @@ func (b *batch) createMissing(ctx context.Context) (err error) {
 	defer cancel()
 	names := map[*rule][]string{}
 	for _, p := range b.unread {
-		r, parts := b.split(p)
+		r, parts := b.split(p, names)
 		for i := range parts.Len() {
 			if _, result := b.find(r, parts.Name(i)); result == missing && !slices.Contains(names[r], parts.Name(i)) {
 				names[r] = append(names[r], parts.Name(i))

@@ -22,6 +22,7 @@ import (
 const (
 	stored     = "stored"
 	disabled   = "disabled"
+	skipped    = "skipped"    // an answer of Tasmota without state, which nobody keeps
 	unassigned = "unassigned" // the rule creates no devices
 	taken      = "taken"      // a device has the sensor's ID, but is not assigned
 	overLimit  = "limit"

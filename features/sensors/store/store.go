@@ -36,7 +36,7 @@ type Store struct {
 func New(node *actors.Node, c mapping.Converter, now func() time.Time, r prometheus.Registerer) *Store {
 	s := &Store{node: node, now: now, converter: c, devices: devices{positions: map[int32]int64{}, gateways: map[string]string{}, unread: map[string]struct{}{}}}
 	s.messages = promauto.With(r).NewCounterVec(prometheus.CounterOpts{
-		Name: "gemello_sensor_messages_total", Help: "Messages and parts of batches that matched a sensor rule. With an outcome other than stored or disabled, they stayed the gateway's own.",
+		Name: "gemello_sensor_messages_total", Help: "Messages and parts of batches that matched a sensor rule. With an outcome other than stored, disabled or skipped, they stayed the gateway's own.",
 	}, []string{"outcome"})
 	s.messages.WithLabelValues(stored)
 	s.current.Store(&index{})

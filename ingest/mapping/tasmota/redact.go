@@ -1,0 +1,24 @@
+package tasmota
+
+import (
+	"regexp"
+	"strings"
+)
+
+// secretCommand matches the name of a command that sets a password or a token.
+var secretCommand = regexp.MustCompile(`(?i)\b((Mqtt|Web|Ifx)Password|Password[12]|(Ifx|Tm)Token)\b`)
+
+// Redact returns an empty JSON object for a command, an answer or a log line that names a command for a
+// password or a token. It returns any other payload as it is.
+func Redact(topic string, payload []byte) []byte {
+	if len(payload) == 0 || !(hasPrefixLevel(topic, "stat/") || hasPrefixLevel(topic, "cmnd/")) {
+		return payload
+	}
+
+	last := topic[strings.LastIndexByte(topic, '/')+1:]
+	isPassword := strings.EqualFold(last, "Password") // without its number
+	if isPassword || secretCommand.MatchString(last) || secretCommand.Match(payload) {
+		return []byte("{}")
+	}
+	return payload
+}

@@ -1,0 +1,50 @@
+package tasmota
+
+import (
+	"bytes"
+	"encoding/json"
+	"testing"
+)
+
+func TestOnlyMessagesWithASecretAreRedacted(t *testing.T) {
+	for _, tc := range []struct {
+		topic, payload string
+		isSecret       bool
+	}{
+		{"stat/plug/RESULT", `{"MqttPassword":"x"}`, true},
+		{"home/plug/stat/PASSWORD", `{"Password1":"x"}`, true},
+		{"stat/plug/RESULT", `{"IfxToken":"x`, true},
+		{"stat/plug/LOGGING", `12:00:00.000 CMD: webpassword x`, true},
+		{"cmnd/plug/TmToken", `x`, true},
+		{"cmnd/plug/Password", `x`, true},
+		{"cmnd/plug/Backlog", `SSId2 home; Password2 x`, true},
+		{"cmnd/plug/POWER", `ON`, false},
+		{"stat/lock/event", `wrong password`, false},
+		{"thermostat/hall", `{"Password1":"x"}`, false},
+	} {
+		want := tc.payload
+		if tc.isSecret {
+			want = "{}"
+		}
+		if got := Redact(tc.topic, []byte(tc.payload)); string(got) != want {
+			t.Errorf("%s %s gives %s", tc.topic, tc.payload, got)
+		}
+	}
+}
+
+func FuzzState(f *testing.F) {
+	f.Add([]byte(`{"POWER":"ON","MqttPassword":"x","Status":{"Power":1},"Door":{"Action":"ON"}}`))
+	f.Add([]byte(`{"StatusSNS":{"t":nan}}`))
+	f.Fuzz(func(t *testing.T, payload []byte) {
+		state, ok := State("stat/plug/RESULT", payload)
+		if !ok {
+			return
+		}
+		if !bytes.Equal(state, payload) && !json.Valid(state) {
+			t.Fatalf("%q is not JSON", state)
+		}
+		if again, ok := State("stat/plug/RESULT", state); !ok || !bytes.Equal(again, state) {
+			t.Fatalf("%q has more than state: %q", state, again)
+		}
+	})
+}
