@@ -16,6 +16,6 @@ func (e *Exports) Publisher() bus.Publisher { return e.publisher }
 
 // LoginGeneration returns what tells a shared login from an earlier one of its name, or "" if there is none.
 func (e *Exports) LoginGeneration(name string) string {
-	generation, _, _ := e.logins.Find(name)
-	return generation
+	login, _, _ := e.logins.Find(name)
+	return login.Generation
 }

@@ -44,7 +44,7 @@ func Feature(exports *Exports, wrap func(bus.Broker) bus.Broker) hub.Feature {
 		shared := newLogins(p)
 		exports.logins = shared
 		keeper := rights.New(rights.Options{
-			Login: shared.Find, Hub: p.Config.Hub, Groups: p.Groups, AlarmTopic: p.Actors.SharedSettings().AlarmTopic,
+			Logins: shared, Hub: p.Config.Hub, Groups: p.Groups, AlarmTopic: p.Actors.SharedSettings().AlarmTopic,
 			SharedGateways: func(m group.Members) []string { return p.Actors.Sensors().Shared(m) },
 			Settings:       p.Actors.SharedSettings(), Users: p.Users, Devices: p.Actors, Refused: p.Refused, Now: p.Clock.Now, Logger: p.Logger,
 		})
@@ -69,7 +69,7 @@ func Feature(exports *Exports, wrap func(bus.Broker) bus.Broker) hub.Feature {
 		hooks.TagReaders = []groups.Source{groups.FromFunc("mqtt", protect.Reader{What: "an MQTT rule", Rights: true}, keeper.ProtectedTags)}
 		hooks.AdminRoutes = func(a *api.Admin) (routes []rest.Route) {
 			routes = append(routes, rightsapi.Routes(rightsapi.Options{Rights: keeper, Broker: p.Config.MQTT.Broker})...)
-			routes = append(routes, loginapi.Routes(loginapi.Options{Logins: shared, HasRules: keeper.LoginHasRules, Config: p.Config})...)
+			routes = append(routes, loginapi.Routes(loginapi.Options{Logins: shared, Topics: keeper.LoginTopics, Config: p.Config})...)
 			routes = append(routes, pubsubapi.Routes(admin, a.AdmitSearch)...)
 			return routes
 		}
@@ -81,7 +81,7 @@ func newLogins(p *hub.Parts) *logins.Store {
 	return logins.New(logins.Options{
 		Settings: p.Actors.SharedSettings(), Sealer: p.Sealer, Now: p.Clock.Now, Logger: p.Logger, Registerer: p.Registerer,
 		Users: p.Users, Identity: p.Actors.SealedIdentity,
-		Ready:   func() error { return p.Actors.CheckLevel(actors.LevelCorrections, "shared logins") },
+		Ready:   func() error { return p.Actors.CheckLevel(actors.LevelChanges, "changes of shared logins") },
 		Gateway: func(name, generation string) bus.Gateway { return p.Access.LoginGateway(name, generation) },
 	})
 }

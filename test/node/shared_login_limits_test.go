@@ -23,7 +23,7 @@ func TestAnUnknownUserNameIsAnonymousOnANamedNetwork(t *testing.T) {
 		return strings.Contains(n.Must("GET", "/refusals", ""), "--anonymous")
 	})
 
-	n.Must("PUT", "/mqtt/logins/lan", `{"anonymous":["127.0.0.0/8"]}`)
+	n.Must("PUT", "/mqtt/logins/lan", `{"anonymous":["127.0.0.0/8"],"allTopics":true}`)
 	plug, shelly := n.admitted(tasmota), n.admitted(wiretest.Hello{ID: "shelly", User: "My Shelly", Password: wiretest.None})
 	shelly.Subscribe(1, "t")
 	publishAll(plug, false, "t=1")
@@ -73,4 +73,20 @@ func TestTheAuditTrailSaysWhatALoginAdmits(t *testing.T) {
 	if strings.Contains(trail, "hunter2") || strings.Contains(trail, "argon2") {
 		t.Errorf("the trail has a secret: %s", trail)
 	}
+}
+
+func TestAQueueOfALoginFollowsTheRuleForItsClientID(t *testing.T) {
+	slowInParallel(t)
+	n := startBrokerNode(t, brokerConfig(t))
+	n.Must("POST", "/mqtt/logins", importedLogin)
+	n.Must("POST", "/mqtt/rules", `{"login":"mqtt-user","publish":["to/#"],"subscribe":["to/{clientId}"]}`)
+
+	sleeping := sharedHello("a")
+	sleeping.Persist = true
+	a := n.admitted(sleeping)
+	a.Subscribe(1, "to/+")
+	a.Leave()
+
+	publishAll(n.admitted(sharedHello("b")), false, "to/b=1", "to/a=2")
+	n.wantMessages(n.admitted(sleeping), "to/a=2")
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/features/pubsub/loginapi"
+	"github.com/gemello/gemello/features/pubsub/rightsapi"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/hub/wiretest"
 	"github.com/gemello/gemello/persistence/logtest"
@@ -151,10 +152,19 @@ func TestASharedLoginHasOnlyItsOwnRights(t *testing.T) {
 	publishAll(client, false, "$iothub/twin/GET/?$rid=1=", "devices/mqtt-user/messages/events/=forged", "tele/mqtt-user=forged", "tele/a=1")
 	n.wantMessages(twin, "tele/mqtt-user=forged", "tele/a=1")
 
-	n.Must("POST", "/mqtt/rules", `{"login":"mqtt-user","publish":["tele/b"],"subscribe":["tele/#"]}`)
-	publishAll(client, false, "tele/a=2", "tele/b=3")
-	n.wantMessages(twin, "tele/b=3")
-	n.wantTelemetry(map[string]string{"mqtt-user": "own", "a": "1", "b": "3"})
+	n.Must("POST", "/mqtt/rules", `{"login":"mqtt-user","publish":["own"],"subscribe":["#"]}`)
+	publishAll(client, false, "other=2", "own=2", "tele/b=3")
+	n.wantMessages(twin, "own=2", "tele/b=3")
+
+	// Without its rule, the open connection may publish only what the sensor rule matches.
+	rule := wiretest.AnswerOf[rightsapi.List](n.Node, "GET", "/mqtt/rules", "").Rules[0]
+	n.Must("DELETE", "/mqtt/rules/"+rule.ID, "")
+	publishAll(client, false, "own=4", "tele/b=4")
+	n.Must("POST", "/mqtt/rules", `{"login":"mqtt-user","subscribe":["+"]}`)
+	n.Must("POST", "/mqtt/rules", `{"login":"mqtt-user","publish":["end"]}`)
+	publishAll(client, false, "end=5")
+	n.wantMessages(twin, "end=5")
+	n.wantTelemetry(map[string]string{"mqtt-user": "own", "a": "1", "b": "34"})
 
 	n.wantRefused(wiretest.Hello{ID: "x", User: "mqtt-user", Password: "wrong"})
 	n.wantRefused(wiretest.Hello{ID: "x", User: "mqtt-user", Password: wiretest.None})
@@ -169,7 +179,7 @@ func TestAnonymousClientsComeOnlyFromNamedNetworks(t *testing.T) {
 	n.Must("PUT", "/mqtt/logins/lan", `{"anonymous":["192.0.2.0/24"]}`)
 	n.wantRefused(anonymous)
 
-	n.Must("PUT", "/mqtt/logins/lan", `{"anonymous":["127.0.0.0/8"]}`)
+	n.Must("PUT", "/mqtt/logins/lan", `{"anonymous":["127.0.0.0/8"],"allTopics":true}`)
 	first, second := n.admitted(anonymous), n.admitted(anonymous)
 	second.Subscribe(1, "t")
 	publishAll(first, false, "t=1")
@@ -189,7 +199,8 @@ func TestAnonymousClientsComeOnlyFromNamedNetworks(t *testing.T) {
 func TestASharedLoginOutlastsARestore(t *testing.T) {
 	slowInParallel(t)
 	n := startBrokerNode(t, brokerConfig(t))
-	n.Must("PUT", "/mqtt/logins/mqtt-user", `{"password":"password"}`)
+	n.Must("PUT", "/mqtt/logins/mqtt-user", `{"password":"password","allTopics":true}`)
+	n.Must("PUT", "/mqtt/logins/closed", `{"password":"password"}`)
 	n.Must("PUT", "/mqtt/sensors/plugs", `{"via":"login/mqtt-user","template":"tele/{deviceId}","create":1}`)
 	publishAll(n.admitted(sharedHello("plug")), true, "tele/p=1")
 	saved := []byte(n.Must("GET", "/backup", ""))
@@ -206,4 +217,7 @@ func TestASharedLoginOutlastsARestore(t *testing.T) {
 	n.wantMessages(plug, "tele/p=1")
 	publishAll(plug, false, "tele/p=2")
 	n.wantTelemetry(map[string]string{"p": "2"})
+	if closed := wiretest.AnswerOf[loginapi.List](n.Node, "GET", "/mqtt/logins", "").Logins[0]; !closed.IsNothing() {
+		t.Errorf("the restored login is %+v", closed)
+	}
 }

@@ -19,13 +19,13 @@ import (
 func mqttRuleKind() folder.Kind {
 	return folder.Kind{
 		Kind: resource.MQTTRule, Dir: "mqtt", Code: []string{"devices"},
-		StandIns: map[string]string{"device": folder.StandIn, "user": folder.StandIn, "login": folder.StandIn, "publish": folder.StandIn, "subscribe": folder.StandIn},
+		StandIns: map[string]string{"device": folder.StandIn, "user": folder.StandIn, "login": folder.StandIn, "publish": folder.StandIn, "subscribe": folder.StandIn, "except": folder.StandIn},
 		Load:     loadFlat(rights.File{}, mqttRuleItem), Delete: folder.DeleteBelow("/mqtt/rules/"),
 	}
 }
 
 func mqttRuleItem(f *folder.File, d *rights.File) (*folder.Item, error) {
-	r := &rules.Rule{Subject: rules.Subject{Device: d.Device, Devices: d.Devices, User: d.User, Login: d.Login}, Publish: d.Publish, Subscribe: d.Subscribe}
+	r := &rules.Rule{Subject: rules.Subject{Device: d.Device, Devices: d.Devices, User: d.User, Login: d.Login}, Publish: d.Publish, Subscribe: d.Subscribe, Except: d.Except}
 	err := r.Normalize()
 	described := rights.Describe(r.ID(), r)
 	if strings.Contains(described.YAML, folder.StandIn) { // two rules may differ only in their variables

@@ -18,8 +18,9 @@ import (
 	"github.com/gemello/gemello/internal/rawmqtt/mqtttest"
 )
 
-// startMosquitto runs Mosquitto with the user DVES_USER, and returns its password file.
-func startMosquitto(t *testing.T, address string) (passwords string, stop func()) {
+// startMosquitto runs Mosquitto with some settings, and returns its password file. The user DVES_USER and the
+// other users have the password DVES_PASS.
+func startMosquitto(t *testing.T, address, settings string, users ...string) (passwords string, stop func()) {
 	program, err := exec.LookPath("mosquitto")
 	if err != nil {
 		program, err = exec.LookPath("/usr/sbin/mosquitto")
@@ -33,9 +34,14 @@ func startMosquitto(t *testing.T, address string) (passwords string, stop func()
 	if out, err := exec.Command("mosquitto_passwd", "-c", "-b", passwords, "DVES_USER", "DVES_PASS").CombinedOutput(); err != nil {
 		t.Fatalf("mosquitto_passwd: %v: %s", err, out)
 	}
+	for _, user := range users {
+		if out, err := exec.Command("mosquitto_passwd", "-b", passwords, user, "DVES_PASS").CombinedOutput(); err != nil {
+			t.Fatalf("mosquitto_passwd: %v: %s", err, out)
+		}
+	}
 	host, port, _ := net.SplitHostPort(address)
 	// Started by root, Mosquitto would change to a user who cannot read the test's files.
-	if err := os.WriteFile(conf, fmt.Appendf(nil, "user root\nlistener %s %s\npassword_file %s\n", port, host, passwords), 0o600); err != nil {
+	if err := os.WriteFile(conf, fmt.Appendf(nil, "user root\nlistener %s %s\npassword_file %s\n%s\n", port, host, passwords, settings), 0o600); err != nil {
 		t.Fatal(err)
 	}
 
@@ -51,8 +57,15 @@ func startMosquitto(t *testing.T, address string) (passwords string, stop func()
 	return passwords, stop
 }
 
-// connectPlain waits for the port to open, and must then be admitted at the first attempt.
+// connectPlain is connectAs for the user DVES_USER.
 func connectPlain(t *testing.T, address string, hello rawmqtt.Connect) *mqtttest.Client {
+	t.Helper()
+	hello.User, hello.Password = "DVES_USER", "DVES_PASS"
+	return connectAs(t, address, hello)
+}
+
+// connectAs waits for the port to open, and must then be admitted at the first attempt.
+func connectAs(t *testing.T, address string, hello rawmqtt.Connect) *mqtttest.Client {
 	t.Helper()
 	c := &mqtttest.Client{T: t, Timeout: hubtest.Patience, Park: true}
 	hubtest.Eventually(t, "the port", func() bool {
@@ -61,7 +74,6 @@ func connectPlain(t *testing.T, address string, hello rawmqtt.Connect) *mqtttest
 	})
 	t.Cleanup(func() { c.Conn.Close() })
 
-	hello.User, hello.Password = "DVES_USER", "DVES_PASS"
 	if err := c.Connect(hello); err != nil || c.Code != 0 {
 		t.Fatalf("%s: CONNACK %d, %v", hello.ClientID, c.Code, err)
 	}
@@ -78,14 +90,14 @@ func TestTheHubTakesMosquittosPlace(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	passwords, stopMosquitto := startMosquitto(t, address)
+	passwords, stopMosquitto := startMosquitto(t, address, "")
 	before := connectPlain(t, address, rawmqtt.Connect{})
 	before.Send(rawmqtt.Publish{Flags: rawmqtt.QoS1 | rawmqtt.Retain, ID: 1, Topic: "homeassistant/config", Body: "\xff\x00"}.Encode(rawmqtt.V311))
 	before.Acked(1)
 
 	n := cmdtest.StartNode(t, t.TempDir(), "--mqtt.broker", "--mqtt.wrap_values", "--mqtt.passwords_without_tls", "--listeners.mqtt", address, "--listeners.await_mqtt")
 	n.AwaitStatus(t, "Another program still has port")
-	n.Expect(t, cli.ExitDone, "", "mqtt logins import "+passwords, "login DVES_USER: created", "!warning")
+	n.Expect(t, cli.ExitDone, "", "mqtt logins import "+passwords, "login DVES_USER: created", "DVES_USER may use all topics")
 	n.Expect(t, cli.ExitDone, "", "mqtt sensors preset tasmota shelly zigbee2mqtt --via login/*", "tasmota: created", "!warning")
 	n.Expect(t, cli.ExitFailed, "wrong\n", "mqtt copy mqtt://"+address+" --user DVES_USER --password-file -", "rejected the connection")
 	n.Expect(t, cli.ExitDone, "DVES_PASS\n", "mqtt copy mqtt://"+address+" --user DVES_USER --password-file -", "copied 1 retained message")
@@ -145,7 +157,7 @@ func TestLoginsAreManagedWithoutShowingAPassword(t *testing.T) {
 	n.Expect(t, cli.ExitFailed, "", "mqtt logins set lan --anonymous 0.0.0.0/0", "would admit everybody")
 	n.Expect(t, cli.ExitFailed, "plain:hunter2\n", "mqtt logins import -", "line 1", "!hunter2")
 	n.Expect(t, cli.ExitFailed, "", "mqtt sensors preset tasmota --via a@b.c", "write login/a@b.c")
-	n.Expect(t, cli.ExitDone, "", "mqtt logins list", "a@b.c set 192.0.2.0/24 all")
+	n.Expect(t, cli.ExitDone, "", "mqtt logins list", "a@b.c set 192.0.2.0/24 none")
 
 	n.Expect(t, cli.ExitDone, "", "mqtt allow --login a@b.c --publish tele/#", "login a@b.c may publish")
 	n.Expect(t, cli.ExitDone, "", "mqtt check cmnd/x --login a@b.c", "no, because", "gemello mqtt allow --login 'a@b.c'")
@@ -176,7 +188,7 @@ func TestACopyFailsIfTheHubCannotRetainEverything(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	startMosquitto(t, address)
+	startMosquitto(t, address, "")
 	before := connectPlain(t, address, rawmqtt.Connect{})
 	for i := range 12 {
 		large := rawmqtt.Publish{Flags: rawmqtt.QoS1 | rawmqtt.Retain, ID: 1, Topic: fmt.Sprint("big/", i), Body: strings.Repeat("x", 200_000)}

@@ -1,7 +1,6 @@
 package topiccmd
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -40,7 +39,8 @@ func newMQTTAllowCmd(a *cli.App) *cobra.Command {
 			"In a topic filter, the level {id} stands for the ID of the device. The rule reaches open connections within 5 seconds.\n\n" +
 			"Without a rule, a device may use " + strings.Join(rules.Defaults(), ", ") + ". Admins and operators may use all topics. " +
 			"A viewer needs a rule to publish, and a viewer who is limited to topics also needs a rule to subscribe. " +
-			"A shared login may use all topics until it has a rule, and then only the topics of its rules.\n\n" +
+			"A shared login has only the topics of its rules and sensor rules, and its first rule ends the setting \"all topics\". " +
+			"In a login's rule, {clientId} stands for the MQTT client ID.\n\n" +
 			"The device, user or login must exist. If you delete it and create it again, run this command again.",
 		Example: "gemello mqtt allow --device z2m --publish 'zigbee2mqtt/#' \\\n  --subscribe 'zigbee2mqtt/#'\n" +
 			"gemello mqtt allow --devices \"tags.kind = 'lamp'\" --subscribe 'lights/{id}/#'\n" +
@@ -52,6 +52,7 @@ func newMQTTAllowCmd(a *cli.App) *cobra.Command {
 	addMQTTSubjectFlags(cmd, &r.Subject)
 	cmd.Flags().StringArrayVar(&r.Publish, "publish", nil, "filter of the topics to publish to; repeat the flag for several filters")
 	cmd.Flags().StringArrayVar(&r.Subscribe, "subscribe", nil, "filter of the topics to receive; repeat the flag for several filters")
+	cmd.Flags().StringArrayVar(&r.Except, "except", nil, "filter of the topics that this rule of a shared login leaves out; repeat the flag for several filters")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if r.Subject == (rules.Subject{}) || len(r.Publish)+len(r.Subscribe) == 0 {
 			return config.Usagef("%s: specify one of --device, --devices, --user and --login, and at least one of --publish and --subscribe", cli.CommandName(cmd))
@@ -78,7 +79,15 @@ func describeMQTTRule(r *rules.Rule) string {
 			may = append(may, fmt.Sprintf("%s to %s", action, strings.Join(filters, ", ")))
 		}
 	}
-	return config.OneLine(fmt.Sprintf("%s may %s", r.Subject, strings.Join(may, " and ")))
+	return config.OneLine(fmt.Sprintf("%s may %s", r.Subject, strings.Join(may, " and ")) + exceptionsOf(r, ", "))
+}
+
+// exceptionsOf returns the text that follows the filters of a rule with exceptions.
+func exceptionsOf(r *rules.Rule, separator string) string {
+	if len(r.Except) == 0 {
+		return ""
+	}
+	return " (except " + strings.Join(r.Except, separator) + ")"
 }
 
 func newMQTTRulesCmd(a *cli.App) *cobra.Command {
@@ -99,7 +108,13 @@ func newMQTTRulesCmd(a *cli.App) *cobra.Command {
 				if r.Subject == (rules.Subject{}) {
 					who = "-" // the node cannot read the rule
 				}
-				w.Printf("%s\t%s\t%s\t%s\n", r.ID, who, cmp.Or(strings.Join(r.Publish, " "), "-"), cmp.Or(strings.Join(r.Subscribe, " "), "-"))
+				cell := func(filters []string) string {
+					if len(filters) == 0 {
+						return "-"
+					}
+					return strings.Join(filters, " ") + exceptionsOf(&r.Rule, " ")
+				}
+				w.Printf("%s\t%s\t%s\t%s\n", r.ID, who, cell(r.Publish), cell(r.Subscribe))
 			}
 			if err := w.Flush(); err != nil {
 				return err
@@ -121,7 +136,7 @@ func newMQTTRevokeCmd(a *cli.App) *cobra.Command {
 		Use: "revoke [ID...]", Short: "Delete rules for MQTT topics", Args: cobra.ArbitraryArgs,
 		Long: "Delete the rules with the given IDs, or all rules that were added with the same --device, --devices, --user or --login. " +
 			"Open connections lose the rights within 5 seconds. The default topics of a device cannot be revoked. " +
-			"A shared login that loses its last rule may use all topics again.",
+			"A shared login that loses its last rule keeps only the topics of its sensor rules.",
 		Example: "gemello mqtt revoke 5c1f0e7a92\ngemello mqtt revoke --user node-red",
 	}
 	f := cli.AddAdminFlags(a, cmd)
@@ -189,11 +204,12 @@ func newMQTTCheckCmd(a *cli.App) *cobra.Command {
 	f := cli.AddAdminFlags(a, cmd)
 	var s rules.Subject
 	addMQTTClientFlags(cmd, &s)
+	clientID := cmd.Flags().String("client-id", "", "MQTT client ID, for a shared login's rules with {clientId}")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if !s.IsOne() {
 			return config.Usagef("%s: specify either --device or --user or --login", cli.CommandName(cmd))
 		}
-		q := url.Values{"topic": args, "device": {s.Device}, "user": {s.User}, "login": {s.Login}}
+		q := url.Values{"topic": args, "device": {s.Device}, "user": {s.User}, "login": {s.Login}, "clientId": {*clientID}}
 
 		var out rightsapi.Rights
 		call := cli.Call{Method: http.MethodGet, Path: "/mqtt/rights", Query: q, Into: &out, JSON: &out}

@@ -14,6 +14,22 @@ const passwords = {
   none: 'Has no password',
 };
 
+/**
+ * Returns the lines that say which topics a login may use.
+ * @param {Login} login
+ */
+function topics({ allTopics, hasRules, sensorRules }) {
+  const rules = h('a', { href: href('mqtt', 'rules') }, 'rules');
+  const sensors = h('a', { href: href('mqtt', 'sensors') }, 'sensor rules');
+  if (allTopics) return ['May use all topics, until it gets a rule'];
+  if (!hasRules && !sensorRules) return [['May use no topic, because it has no ', rules]];
+
+  return [
+    hasRules && ['May use the topics of its ', rules],
+    sensorRules && ['May publish what its ', sensors, ' match'],
+  ];
+}
+
 /** @param {import('./mqtt.js').Context} ctx */
 export function loginsSection({ signal, redraw }) {
   /** @type {import('./shared-repeat.js').Reading<{ logins: Login[] }>} */
@@ -52,9 +68,7 @@ export function loginsSection({ signal, redraw }) {
     const lines = [
       passwords[login.password],
       login.anonymous && `Admits anonymous clients from ${login.anonymous.join(', ')}`,
-      login.allTopics
-        ? 'May use all topics'
-        : ['May use the topics of its ', h('a', { href: href('mqtt', 'rules') }, 'rules')],
+      ...topics(login),
       login.problem && h('p', { class: 'late' }, login.problem),
       h('button', { ...button, 'aria-label': `Delete the login ${name}` }, 'Delete'),
     ].map((line) => line && h('div', {}, line));

@@ -154,9 +154,7 @@ export function rulesSection({ page, signal, redraw }) {
   async function revoke(r) {
     const sure = await confirmDeletion(path`mqtt/rules/${r.id}`, {
       title: `Revoke this rule for ${subject(r)}?`,
-      words: r.login
-        ? 'If this is the login’s last rule, its clients may use all topics again.'
-        : 'Connected clients lose the rule’s topics within 5 seconds.',
+      words: 'Connected clients lose the rule’s topics within 5 seconds.',
       action: 'Revoke',
       command: ['mqtt', 'revoke', operand(r.id)],
     });
@@ -176,6 +174,7 @@ export function rulesSection({ page, signal, redraw }) {
         'td',
         { class: 'wide' },
         h('div', { class: 'm filter' }, subject(r)),
+        r.except?.map((filter) => h('div', { class: 'm filter' }, `except ${filter}`)),
         r.problem && h('div', { class: 'late' }, r.problem),
         linksButton('mqtt-rule', r.id),
       ),
@@ -273,7 +272,7 @@ const defaults = (own) =>
       h('dt', {}, 'Viewers'),
       h('dd', {}, 'May subscribe to all topics, unless the user has topic patterns.'),
       h('dt', {}, 'Shared logins'),
-      h('dd', {}, 'May use all topics, until a rule names the login.'),
+      h('dd', {}, 'May publish what their sensor rules match, unless they have all topics.'),
       h('dt', {}, 'Operators, admins'),
       h('dd', {}, 'May publish and subscribe to all topics.'),
     ),

@@ -9,5 +9,7 @@
 //   - No password is stored or logged, and a hash is stored only sealed.
 //   - A node computes one slow hash at a time, and one for each login however many clients connect.
 //   - An address can try only a few passwords a minute. See [checker].
-//   - Every change gives a login another [Login.Credential], which ends the connections of its clients.
+//   - Every change of the password or the networks gives a login another [Login.Credential], which ends the
+//     connections of its clients.
+//   - Once a login has had a rule, only an admin's explicit change gives it all topics again.
 package logins

@@ -12,6 +12,7 @@ import (
 
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/features/pubsub/logins/passhash"
+	"github.com/gemello/gemello/features/pubsub/rules"
 	"github.com/gemello/gemello/internal/printable"
 	"github.com/gemello/gemello/internal/users"
 )
@@ -33,7 +34,8 @@ const (
 type Login struct {
 	Version int    `json:"version"`
 	Name    string `json:"-"`
-	// Generation tells the login from an earlier one of the same name. Credential differs after each change.
+	// Generation tells the login from an earlier one of the same name. Credential differs after each change of
+	// the password or the networks.
 	Generation string    `json:"generation"`
 	Credential string    `json:"credential"`
 	Created    time.Time `json:"created"`
@@ -48,6 +50,9 @@ type Login struct {
 
 	// Anonymous lists the networks whose clients need no user name.
 	Anonymous []netip.Prefix `json:"anonymous,omitempty"`
+
+	// Topics says which topics the login has besides those of its rules.
+	Topics rules.LoginTopics `json:"topics,omitempty"`
 }
 
 // Unreadable reports whether the setting is damaged or from a newer version. Such a login admits nobody.

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
-	"crypto/sha256"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -22,7 +21,10 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/features/pubsub/logins/passhash"
+	"github.com/gemello/gemello/features/pubsub/rights"
+	"github.com/gemello/gemello/features/pubsub/rules"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/internal/users"
 )
 
@@ -40,7 +42,7 @@ type Options struct {
 	// Users and Identity tell which names belong to users and devices.
 	Users    func() *users.Directory
 	Identity func(context.Context, device.Ref) (*device.Identity, error)
-	// Ready returns an error until all nodes of the hub know shared logins.
+	// Ready returns an error until all nodes of the hub know the topics of shared logins.
 	Ready func() error
 	// Gateway returns the way to the sensor rules for one connection of a login.
 	Gateway    func(name, generation string) bus.Gateway
@@ -79,14 +81,33 @@ func NotFound(name string) error {
 	return fmt.Errorf("%w: the shared login %.128q does not exist; to see the logins, run 'gemello mqtt logins list'", device.ErrNoObject, name)
 }
 
-// Find returns the generation and the credential of a usable login, as this node knows them.
-func (s *Store) Find(name string) (generation, credentialID string, ok bool) {
+var _ rights.Logins = (*Store)(nil)
+
+// Find implements rights.Logins.
+func (s *Store) Find(name string) (_ rules.Client, credentialID string, ok bool) {
 	l := s.view.Get()[name]
 	if l == nil || l.Unreadable() {
-		return "", "", false
+		return rules.Client{}, "", false
 	}
-	return l.Generation, l.Credential, true
+	return rules.Client{Login: name, Generation: l.Generation, LoginTopics: l.Topics}, l.Credential, true
 }
+
+// Ready implements rights.Logins.
+func (s *Store) Ready() error { return s.o.Ready() }
+
+// EndAllTopics implements rights.Logins.
+func (s *Store) EndAllTopics(values map[string][]byte, r *rules.Stored, by device.Audit) ([]settings.Entry, error) {
+	old := decode(r.Login, values[prefix+r.Login])
+	if old.Generation != r.Generation || old.Topics != rules.AllTopics {
+		return nil, nil
+	}
+
+	l := *old
+	l.Topics, l.Changed = rules.ByRules, s.now()
+	return []settings.Entry{audited(l.Name, "change", changes(old, &l), rest.Marshal(&l), by)}, s.Ready()
+}
+
+func (s *Store) now() time.Time { return s.o.Now().UTC().Truncate(time.Second) }
 
 // List returns all logins, sorted by name. The caller must not change them.
 func (s *Store) List(ctx context.Context) ([]*Login, error) {
@@ -100,6 +121,7 @@ func (s *Store) List(ctx context.Context) ([]*Login, error) {
 type Change struct {
 	Password  *string   `json:"password,omitempty"`
 	Anonymous *[]string `json:"anonymous,omitempty"`
+	AllTopics *bool     `json:"allTopics,omitempty"`
 }
 
 // Result says what has become of a login: "created", "updated" or "unchanged".
@@ -108,7 +130,7 @@ type Result struct {
 	Result string `json:"result"`
 }
 
-// Set creates or changes a login.
+// Set creates or changes a login. A new login has only the topics of its rules.
 func (s *Store) Set(ctx context.Context, name string, c Change, by device.Audit) (Result, error) {
 	networks, err := parseNetworks(*cmp.Or(c.Anonymous, new([]string)))
 	err = cmp.Or(CheckName(name), err)
@@ -126,20 +148,37 @@ func (s *Store) Set(ctx context.Context, name string, c Change, by device.Audit)
 		}
 	}
 
-	results, err := s.edit(ctx, []string{name}, by, func(l *Login, all map[string]*Login) (changed bool, err error) {
-		if c.Anonymous != nil && !slices.Equal(l.Anonymous, networks) {
-			l.Anonymous, changed = networks, true
-		}
-		if c.Password != nil {
-			l.Origin, changed = nil, true
-			err = s.setHash(l, hash, false)
-		}
-		return changed, cmp.Or(err, checkAdmission(l, all))
+	results, err := s.transact(ctx, by, func(t *transaction) error {
+		return t.edit(name, rules.ByRules, func(l *Login) (_ []settings.Entry, err error) {
+			if c.Anonymous != nil {
+				l.Anonymous = networks
+			}
+			if c.Password != nil {
+				l.Origin = nil
+				err = s.setHash(l, hash, false)
+			}
+			return nil, cmp.Or(err, t.setAllTopics(l, c.AllTopics), checkAdmission(l, t.all))
+		})
 	})
 	if err != nil {
 		return Result{}, err
 	}
 	return results[0], nil
+}
+
+// setAllTopics turns the setting "all topics" on or off, unless wanted is nil.
+func (t *transaction) setAllTopics(l *Login, wanted *bool) error {
+	switch {
+	case wanted == nil:
+	case *wanted && t.rules.Has(l.Name, l.Generation):
+		return fmt.Errorf("%w: the login %s has rules, so it cannot have all topics; revoke them first with: %s",
+			rest.ErrConflict, l.Name, shellword.Gemello("mqtt", "revoke", "--login", l.Name))
+	case *wanted:
+		l.Topics = rules.AllTopics
+	case l.Topics == rules.AllTopics:
+		l.Topics = rules.ByRules
+	}
+	return nil
 }
 
 // checkAdmission returns an error if a login would admit nobody, or would claim another login's clients.
@@ -158,65 +197,67 @@ func checkAdmission(l *Login, all map[string]*Login) error {
 	return nil
 }
 
-// Import gives each user of Mosquitto's password file a login with that user's password. It stores all or none.
-func (s *Store) Import(ctx context.Context, file string, by device.Audit) ([]Result, error) {
-	accounts, err := parseFile(file)
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", device.ErrArgument, err)
-	}
+// transaction is one attempt to change some logins together.
+type transaction struct {
+	all   map[string]*Login // with the changes so far
+	rules *rights.LoginRules
+	now   time.Time
+	by    device.Audit
 
-	var names []string
-	hashes := map[string]string{}
-	for _, a := range accounts {
-		names, hashes[a.name] = append(names, a.name), a.hash
-	}
-
-	return s.edit(ctx, names, by, func(l *Login, _ map[string]*Login) (bool, error) {
-		origin := sha256.Sum256([]byte(hashes[l.Name]))
-		if bytes.Equal(l.Origin, origin[:]) {
-			return false, nil
-		}
-		l.Origin = origin[:]
-		return true, s.setHash(l, hashes[l.Name], true)
-	})
+	entries []settings.Entry
+	results []Result
 }
 
-// edit changes some logins in one transaction. change gets a copy of each login, or a new login.
-func (s *Store) edit(ctx context.Context, names []string, by device.Audit, change func(l *Login, all map[string]*Login) (bool, error)) (results []Result, err error) {
-	if err := s.o.Ready(); err != nil {
+// transact stores all edits of change, or none.
+func (s *Store) transact(ctx context.Context, by device.Audit, change func(*transaction) error) (results []Result, err error) {
+	if err := s.Ready(); err != nil {
 		return nil, err
 	}
-	now := s.o.Now().UTC().Truncate(time.Second)
+	now := s.now()
 
-	err = s.o.Settings.Transact(ctx, func(values map[string][]byte) (entries []settings.Entry, _ error) {
-		all := decodeAll(values, nil)
-		results = nil
-
-		for _, name := range names {
-			l, action, result := all[name], "change", "updated"
-			if l == nil || l.Unreadable() {
-				l = &Login{Version: formatVersion, Name: name, Generation: rand.Text(), Created: now}
-				all[name], action, result = l, "create", "created"
-			}
-			if len(all) > MaxLogins {
-				return nil, fmt.Errorf("%w: a hub can have at most %d shared logins; delete some, or let clients share one", rest.ErrConflict, MaxLogins)
-			}
-
-			oldHash := l.SealedHash
-			switch changed, err := change(l, all); {
-			case err != nil:
-				return nil, err
-			case changed:
-				l.Credential, l.Changed = rand.Text(), now
-				entries = append(entries, audited(name, action, admission(l, oldHash), rest.Marshal(l), by))
-			default:
-				result = "unchanged"
-			}
-			results = append(results, Result{Name: name, Result: result})
+	err = s.o.Settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
+		t := &transaction{all: decodeAll(values, nil), rules: rights.NewLoginRules(values), now: now, by: by}
+		if err := change(t); err != nil {
+			return nil, err
 		}
-		return entries, nil
+		results = t.results
+		return t.entries, nil
 	})
 	return results, err
+}
+
+// edit lets change modify a login, or a new login with some topics. change returns the entries of the login's rules.
+func (t *transaction) edit(name string, topics rules.LoginTopics, change func(*Login) ([]settings.Entry, error)) error {
+	l, action, result := t.all[name], "change", "updated"
+	if l == nil || l.Unreadable() {
+		l = &Login{Version: formatVersion, Name: name, Generation: rand.Text(), Created: t.now, Topics: topics}
+		t.all[name], action, result = l, "create", "created"
+	}
+	if len(t.all) > MaxLogins {
+		return fmt.Errorf("%w: a hub can have at most %d shared logins; delete some, or let clients share one", rest.ErrConflict, MaxLogins)
+	}
+
+	old := *l
+	entries, err := change(l)
+	if err != nil {
+		return err
+	}
+
+	// Open connections follow a change of topics, so that alone disconnects nobody.
+	admitsOthers := !bytes.Equal(l.SealedHash, old.SealedHash) || !slices.Equal(l.Anonymous, old.Anonymous)
+	if admitsOthers {
+		l.Credential = rand.Text()
+	}
+	if admitsOthers || l.Topics != old.Topics {
+		l.Changed = t.now
+		entries = append(entries, audited(name, action, changes(&old, l), rest.Marshal(l), t.by))
+	}
+
+	if len(entries) == 0 {
+		result = "unchanged"
+	}
+	t.entries, t.results = append(t.entries, entries...), append(t.results, Result{Name: name, Result: result})
+	return nil
 }
 
 // Delete removes a login.
@@ -229,14 +270,18 @@ func (s *Store) Delete(ctx context.Context, name string, by device.Audit) error 
 	})
 }
 
-// admission says for the audit trail whom a changed login admits.
-func admission(l *Login, oldHash []byte) (text string) {
+// changes says for the audit trail whom a changed login admits, and whether its topics have changed.
+func changes(old, l *Login) (text string) {
+	if l.Topics != old.Topics {
+		text = " topics=" + cmp.Or(string(l.Topics), "all")
+	}
+
 	separator := " anonymous="
 	for _, network := range l.Anonymous {
 		text, separator = text+separator+network.String(), ","
 	}
 
-	if !bytes.Equal(l.SealedHash, oldHash) {
+	if !bytes.Equal(l.SealedHash, old.SealedHash) {
 		text += " password=changed"
 	}
 	return text

@@ -115,14 +115,16 @@ func (g *rig) publish(all ...bus.Message) {
 type allTopics struct{}
 
 func (a allTopics) Admit(context.Context, *bus.Hello, func()) (router.Grant, error) { return a, nil }
-func (a allTopics) Lookup(context.Context, bus.Principal) (router.Grant, error)     { return a, nil }
-func (allTopics) MayPublish(string) bool                                            { return true }
-func (allTopics) Disabled() bool                                                    { return false }
-func (allTopics) Undecided() bool                                                   { return false }
-func (allTopics) MayRead(*bus.Message) bool                                         { return true }
-func (allTopics) Subscribed(string)                                                 {}
-func (allTopics) Generation() string                                                { return "1" }
-func (allTopics) Release()                                                          {}
+func (a allTopics) Lookup(context.Context, bus.Principal, string) (router.Grant, error) {
+	return a, nil
+}
+func (allTopics) MayPublish(string) bool    { return true }
+func (allTopics) Disabled() bool            { return false }
+func (allTopics) Undecided() bool           { return false }
+func (allTopics) MayRead(*bus.Message) bool { return true }
+func (allTopics) Subscribed(string)         {}
+func (allTopics) Generation() string        { return "1" }
+func (allTopics) Release()                  {}
 
 // oneFilter are the rights of viewers.
 type oneFilter struct {

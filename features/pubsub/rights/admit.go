@@ -28,7 +28,7 @@ func (k *Keeper) Admit(ctx context.Context, h *bus.Hello, revoked func()) (route
 		c.credential = h.Secret // register compares it
 	}
 	if h.Who.Kind != bus.User {
-		return asGrant(k.open(ctx, h.Who, c))
+		return asGrant(k.open(ctx, h.Who, h.ClientID, c))
 	}
 	a, err := k.signIn(ctx, h.Who.Name, h.Secret)
 	if err != nil {
@@ -39,8 +39,8 @@ func (k *Keeper) Admit(ctx context.Context, h *bus.Hello, revoked func()) (route
 }
 
 // Lookup implements router.Rights.
-func (k *Keeper) Lookup(ctx context.Context, who bus.Principal) (router.Grant, error) {
-	return asGrant(k.open(ctx, who, nil))
+func (k *Keeper) Lookup(ctx context.Context, who bus.Principal, clientID string) (router.Grant, error) {
+	return asGrant(k.open(ctx, who, clientID, nil))
 }
 
 func asGrant(g *grant, err error) (router.Grant, error) {
@@ -78,11 +78,12 @@ func clientOf(a *users.Account) rules.Client {
 }
 
 // open returns the grant of a device or a user. c is nil unless the client connects.
-func (k *Keeper) open(ctx context.Context, who bus.Principal, c *connection) (*grant, error) {
+func (k *Keeper) open(ctx context.Context, who bus.Principal, clientID string, c *connection) (*grant, error) {
 	client, err := k.find(ctx, who)
 	if err != nil {
 		return nil, err
 	}
+	client.ClientID = clientID
 	return k.register(ctx, client, c)
 }
 
@@ -125,16 +126,10 @@ func (k *Keeper) find(ctx context.Context, who bus.Principal) (rules.Client, err
 
 // findLogin returns a shared login as this node knows it, and its credential.
 func (k *Keeper) findLogin(name string) (_ rules.Client, credential string, ok bool) {
-	client := rules.Client{Login: name}
-	if k.o.Login != nil {
-		client.Generation, credential, ok = k.o.Login(name)
+	if k.o.Logins == nil {
+		return rules.Client{}, "", false
 	}
-	return client, credential, ok
-}
-
-// LoginHasRules reports whether rules limit the topics of a generation of a shared login.
-func (k *Keeper) LoginHasRules(name, generation string) bool {
-	return k.refresh().HasRules(&rules.Client{Login: name, Generation: generation})
+	return k.o.Logins.Find(name)
 }
 
 func unreadable(name string, err error) error {

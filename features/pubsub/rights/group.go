@@ -76,8 +76,9 @@ func (l *limit) mayRead(m *bus.Message) bool {
 
 // Undecided implements router.Grant.
 func (g *grant) Undecided() bool {
-	l := g.rights.Load().limit
-	return l != nil && (l.members == nil || l.members.Err() != nil)
+	now := g.rights.Load()
+	l := now.limit
+	return now.NeedsClientID() || (l != nil && (l.members == nil || l.members.Err() != nil))
 }
 
 // limitLocked returns the limit of a grant's client, or nil if the client has none. It lets go of the

@@ -83,8 +83,9 @@ func (k *Keeper) Warnings(ctx context.Context, r *rules.Rule) (warnings []string
 	return warnings
 }
 
-// Explain says whether a device or a user may publish and subscribe to a topic, and why.
-func (k *Keeper) Explain(ctx context.Context, s rules.Subject, topic string) (publish, subscribe rules.Decision, err error) {
+// Explain says whether a device or a user may publish and subscribe to a topic, and why. clientID
+// matters only for a shared login, and may be empty.
+func (k *Keeper) Explain(ctx context.Context, s rules.Subject, clientID, topic string) (publish, subscribe rules.Decision, err error) {
 	if !s.IsOne() {
 		return publish, subscribe, fmt.Errorf("%w: specify either a device or a user or a shared login", device.ErrArgument)
 	}
@@ -98,6 +99,7 @@ func (k *Keeper) Explain(ctx context.Context, s rules.Subject, topic string) (pu
 	if err != nil {
 		return publish, subscribe, err
 	}
+	client.ClientID = clientID
 	g, err := k.register(ctx, client, nil)
 	if err != nil {
 		return publish, subscribe, err

@@ -49,8 +49,7 @@ type Options struct {
 	Settings   Settings
 	Users      func() *users.Directory
 	Devices    Devices
-	// Login returns the generation and the credential of a shared login. If it is nil, there are none.
-	Login func(name string) (generation, credential string, ok bool)
+	Logins     Logins // nil if the hub has no shared logins
 	// Refused adds an entry to the list that "gemello refusals" shows.
 	Refused func(ingest.Refusal)
 	Now     func() time.Time
@@ -66,16 +65,16 @@ type Keeper struct {
 	o         Options
 	rules     *settings.View[[]*rules.Stored]
 	sinks     *settings.View[mqttSinks]
-	templates *settings.View[map[string]string]
+	sensors   *settings.View[[]*rules.SensorRule]
 	regrouped chan struct{}   // holds one token when a grant needs the members of another group
 	refusals  throttle.Bucket // of all clients together
 	started   time.Time       // the origin of the times in the buckets
 
-	refreshing    sync.Mutex // held during refresh; guards the following
-	version       uint64     // of the settings that policy and directory reflect
-	lastRules     []*rules.Stored
-	lastSinks     map[string]string
-	lastTemplates map[string]string
+	refreshing  sync.Mutex // held during refresh; guards the following
+	version     uint64     // of the settings that policy and directory reflect
+	lastRules   []*rules.Stored
+	lastSinks   map[string]string
+	lastSensors []*rules.SensorRule
 
 	mu         sync.Mutex // guards the following, and the fields of each grant that say so
 	policy     *rules.Policy
@@ -91,8 +90,8 @@ type Keeper struct {
 func New(o Options) *Keeper {
 	return &Keeper{
 		o: o, rules: settings.NewView(o.Settings, settings.MQTTRule, decodeRules), sinks: settings.NewView(o.Settings, settings.Sink, decodeSinks), regrouped: make(chan struct{}, 1),
-		templates: settings.NewView(o.Settings, settings.SensorRule, decodeTemplates),
-		grants:    map[bus.Principal]*grant{}, selected: map[string][]string{}, doubtful: map[*grant]struct{}{}, started: o.Now(),
+		sensors: settings.NewView(o.Settings, settings.SensorRule, decodeSensorRules),
+		grants:  map[bus.Principal]*grant{}, selected: map[string][]string{}, doubtful: map[*grant]struct{}{}, started: o.Now(),
 	}
 }
 
@@ -152,17 +151,17 @@ func (k *Keeper) refresh() *rules.Policy {
 	if policy != nil && version == k.version {
 		return policy
 	}
-	all, sinks, templates, directory := k.rules.Get(), k.sinks.Get(), k.templates.Get(), k.o.Users()
+	all, sinks, sensors, directory := k.rules.Get(), k.sinks.Get(), k.sensors.Get(), k.o.Users()
 	var alarmTopic string
 	if k.o.AlarmTopic != nil {
 		alarmTopic, _ = k.o.AlarmTopic()
 	}
-	reservesSame := maps.Equal(sinks.levels, k.lastSinks) && maps.Equal(templates, k.lastTemplates)
-	changed := policy == nil || !slices.Equal(all, k.lastRules) || !reservesSame
+	sameRules := slices.Equal(all, k.lastRules) && slices.Equal(sensors, k.lastSensors)
+	changed := policy == nil || !sameRules || !maps.Equal(sinks.levels, k.lastSinks)
 	if changed {
-		policy = rules.NewPolicy(all, sinks.levels, templates)
+		policy = rules.NewPolicy(all, sinks.levels, sensors)
 	}
-	k.version, k.lastRules, k.lastSinks, k.lastTemplates = version, all, sinks.levels, templates
+	k.version, k.lastRules, k.lastSinks, k.lastSensors = version, all, sinks.levels, sensors
 
 	k.mu.Lock()
 	k.policy, k.directory, k.sinkTopics, k.alarmTopic = policy, directory, sinks.topics, alarmTopic
@@ -196,7 +195,7 @@ func (k *Keeper) updateLocked(g *grant) (revoked func()) {
 	if g.client.Device == "" && !g.client.Disabled {
 		now, credential, ok := k.accountLocked(&g.client)
 		if ok && now.Generation == g.client.Generation && (g.connection == nil || credential == g.connection.credential) {
-			g.client.User = now.User
+			g.client.User, g.client.LoginTopics = now.User, now.LoginTopics
 		} else if g.client.Disabled = true; g.connection != nil && !g.released {
 			revoked = g.connection.revoked
 		}

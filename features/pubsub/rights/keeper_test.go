@@ -75,7 +75,7 @@ func TestAUserSignsInWithTheCurrentSecret(t *testing.T) {
 	grants[1].Release()
 	grants[3].Release()
 	grants[3].Release()
-	looked, err := r.Lookup(t.Context(), who)
+	looked, err := r.Lookup(t.Context(), who, "")
 	r.check(err)
 	secret := r.rotate("ops")
 	r.refresh()
@@ -91,7 +91,7 @@ func TestAUserSignsInWithTheCurrentSecret(t *testing.T) {
 	delete(r.accounts, "ops")
 	r.changes++
 	r.refresh()
-	if _, err := r.Lookup(t.Context(), who); !errors.Is(err, ingest.ErrUnauthorized) || revoked != 3 || looked.MayRead(&bus.Message{Topic: "a"}) || again.Generation() != looked.Generation() {
+	if _, err := r.Lookup(t.Context(), who, ""); !errors.Is(err, ingest.ErrUnauthorized) || revoked != 3 || looked.MayRead(&bus.Message{Topic: "a"}) || again.Generation() != looked.Generation() {
 		t.Errorf("after the deletion, %d connections were revoked (%v)", revoked, err)
 	}
 	for _, g := range append(grants, again, looked.(*grant)) {
@@ -126,7 +126,7 @@ func TestTagsAreReadOnlyUntilTheLiveQueryConfirmsThem(t *testing.T) {
 	expect("without the query", true, 1)
 	r.down = device.ErrUnavailable
 	expect("without the query and the twin", false, 1)
-	if _, err := r.Lookup(t.Context(), g.who()); !errors.Is(err, device.ErrUnavailable) || errors.Is(err, ingest.ErrUnauthorized) {
+	if _, err := r.Lookup(t.Context(), g.who(), ""); !errors.Is(err, device.ErrUnavailable) || errors.Is(err, ingest.ErrUnauthorized) {
 		t.Errorf("a lookup without the twin: %v", err)
 	}
 	r.down = nil

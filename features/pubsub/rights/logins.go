@@ -2,43 +2,85 @@ package rights
 
 import (
 	"encoding/json"
-	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/gemello/gemello/actors/settings"
-	"github.com/gemello/gemello/device/resource"
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/pubsub/rules"
+	"github.com/gemello/gemello/ingest/mapping"
 )
 
-// decodeTemplates returns the templates of the sensor rules of shared logins, by the rules' names. Such a
-// login needs no MQTT rule, so nothing else would reserve the first level of its topics.
-func decodeTemplates(values map[string][]byte, _ map[string]string) map[string]string {
-	templates := map[string]string{}
-	for key, value := range values {
-		var r struct{ Via, Template string }
-		if json.Unmarshal(value, &r) == nil && strings.HasPrefix(r.Via, "login/") {
-			templates[strings.TrimPrefix(key, settings.SensorRule)] = r.Template
-		}
-	}
-	return templates
+// Logins is the part of logins.Store that a Keeper uses.
+type Logins interface {
+	// Find returns a usable shared login as this node knows it, and its credential.
+	Find(name string) (_ rules.Client, credential string, ok bool)
+	// EndAllTopics returns the entries that end the setting "all topics" of a rule's login, if it has that.
+	EndAllTopics(values map[string][]byte, r *rules.Stored, by device.Audit) ([]settings.Entry, error)
+	// Ready returns an error until all nodes of the hub know the rights of shared logins.
+	Ready() error
 }
 
-// noteLastRule says in a request's effect if revoking a rule gives a shared login all topics.
-func (k *Keeper) noteLastRule(request *resource.Request, id string, values map[string][]byte) {
-	r := rules.Decode(id, values[settings.MQTTRule+id])
-	if login, _, ok := k.findLogin(r.Login); !ok || login.Generation != r.Generation {
-		return // the rule limits no login
+// decodeSensorRules returns the sensor rules of shared logins, sorted by name.
+func decodeSensorRules(values map[string][]byte, _ []*rules.SensorRule) (all []*rules.SensorRule) {
+	for _, key := range slices.Sorted(maps.Keys(values)) {
+		var stored struct { // see docs/internals/formats/sensors.md
+			mapping.Spec
+			Via             string
+			ViaGenerationID string
+		}
+		err := json.Unmarshal(values[key], &stored)
+		login, isLogin := strings.CutPrefix(stored.Via, "login/")
+		if err != nil || !isLogin {
+			continue
+		}
+		pattern, err := mapping.Compile(stored.Spec)
+		if err != nil {
+			continue
+		}
+
+		all = append(all, &rules.SensorRule{
+			Name: strings.TrimPrefix(key, settings.SensorRule), Template: stored.Template, Login: login, Generation: stored.ViaGenerationID,
+			Matches: func(topic string) bool {
+				_, ok := pattern.Match(topic)
+				return ok
+			},
+		})
+	}
+	return all
+}
+
+// LoginTopics says where the topics of a shared login come from.
+type LoginTopics struct {
+	AllTopics   bool     `json:"allTopics"`
+	HasRules    bool     `json:"hasRules"`
+	SensorRules []string `json:"sensorRules,omitempty"` // that let the login publish
+}
+
+// IsNothing reports whether the login may use no topic at all.
+func (t LoginTopics) IsNothing() bool { return !t.AllTopics && !t.HasRules && len(t.SensorRules) == 0 }
+
+// LoginTopics describes the topics of a shared login, as this node knows them.
+func (k *Keeper) LoginTopics(name string) (t LoginTopics) {
+	policy := k.refresh()
+	client, _, ok := k.findLogin(name)
+	if !ok {
+		return t
 	}
 
-	isSibling := func(other *rules.Stored) bool {
-		return other.ID != id && other.Subject == r.Subject && other.Generation == r.Generation
+	t.AllTopics, t.HasRules = policy.HasAllTopics(&client), policy.HasRules(&client)
+	for _, r := range policy.SensorRules(&client) {
+		t.SensorRules = append(t.SensorRules, r.Name)
 	}
+	return t
+}
 
-	e := request.Effect(resource.MQTTRule.Named(id))
-	if !slices.ContainsFunc(decodeRules(values, nil), isSibling) {
-		e.Warnings = append(e.Warnings, fmt.Sprintf("this is the last rule of the %s, which may use all topics without a rule; to keep it limited, add another rule, or delete the login", r.Subject))
-	} else if request.DryRun { // which does not see the earlier steps of its command
-		e.Costs = append(e.Costs, fmt.Sprintf("if its other rules are revoked too, the %s may use all topics", r.Subject))
+// endAllTopics returns the entries that must accompany a new or a revoked rule. Revoking needs them too,
+// because an earlier release stored its rules without changing the login.
+func (k *Keeper) endAllTopics(values map[string][]byte, r *rules.Stored, by device.Audit) ([]settings.Entry, error) {
+	if r.Login == "" {
+		return nil, nil
 	}
+	return k.o.Logins.EndAllTopics(values, r, by)
 }

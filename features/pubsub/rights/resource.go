@@ -21,11 +21,12 @@ type File struct {
 	Login     string   `yaml:"login"`
 	Publish   []string `yaml:"publish" split:"never"`
 	Subscribe []string `yaml:"subscribe" split:"never"`
+	Except    []string `yaml:"except" split:"never"`
 }
 
 // Describe returns the resource of a normalized rule.
 func Describe(id string, r *rules.Rule) *resource.Resource {
-	return &resource.Resource{Ref: resource.MQTTRule.Named(id), YAML: resource.FlatYAML(File{r.Device, r.Devices, r.User, r.Login, r.Publish, r.Subscribe}, File{})}
+	return &resource.Resource{Ref: resource.MQTTRule.Named(id), YAML: resource.FlatYAML(File{r.Device, r.Devices, r.User, r.Login, r.Publish, r.Subscribe, r.Except}, File{})}
 }
 
 func collection() *settings.Collection[*rules.Stored] {

@@ -48,11 +48,11 @@ func (k *Keeper) Allow(ctx context.Context, r rules.Rule, by device.Audit) (stor
 	err = k.o.Settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
 		stored, added = wanted, true
 		if value := values[settings.MQTTRule+wanted.ID]; value == nil {
-			if err := checkRoom(decodeRules(values, nil), &r); err != nil {
+			if err := cmp.Or(k.checkUpgrade(&r), checkRoom(decodeRules(values, nil), &r)); err != nil {
 				return nil, err
 			}
 		} else if old := rules.Decode(wanted.ID, value); !old.Equal(&r) {
-			return nil, fmt.Errorf("%w: another rule has the ID %s; revoke that rule, or divide the filters between two rules", rest.ErrConflict, wanted.ID)
+			return nil, errSameID(wanted.ID)
 		} else if old.Generation == wanted.Generation {
 			stored, added = old, false
 		} else {
@@ -60,13 +60,34 @@ func (k *Keeper) Allow(ctx context.Context, r rules.Rule, by device.Audit) (stor
 			resource.RequestOf(ctx).Effect(resource.MQTTRule.Named(wanted.ID)).Costs = []string{cost}
 		}
 		_, entries, err := collection().Put(ctx, values, wanted.ID, wanted, by)
-		return spelledOut(entries, wanted), err
+		if err != nil || !added {
+			return entries, err
+		}
+
+		ending, err := k.endAllTopics(values, wanted, by)
+		if len(ending) > 0 && !NewLoginRules(values).Has(r.Login, wanted.Generation) {
+			e := resource.RequestOf(ctx).Effect(resource.MQTTRule.Named(wanted.ID))
+			e.Warnings = []string{fmt.Sprintf(`this rule ends the setting "all topics" of the %s, which keeps only the topics of its rules`, r.Subject)}
+		}
+		return append(spelledOut(entries, wanted), ending...), err
 	})
 	if err != nil {
 		return nil, false, err
 	}
 	k.refresh()
 	return stored, added, nil
+}
+
+func errSameID(id string) error {
+	return fmt.Errorf("%w: another rule has the ID %s; revoke that rule, or divide the filters between two rules", rest.ErrConflict, id)
+}
+
+// checkUpgrade refuses a rule that an earlier node of the cluster would misread.
+func (k *Keeper) checkUpgrade(r *rules.Rule) error {
+	if r.IsPlain() {
+		return nil
+	}
+	return k.o.Logins.Ready()
 }
 
 // findSubject is find for a request of the admin API.
@@ -99,8 +120,13 @@ func checkRoom(all []*rules.Stored, r *rules.Rule) error {
 func (k *Keeper) Revoke(ctx context.Context, id string, by device.Audit) error {
 	err := k.o.Settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
 		_, entries, err := collection().Delete(ctx, values, id, by)
-		k.noteLastRule(resource.RequestOf(ctx), id, values)
-		return spelledOut(entries, rules.Decode(id, values[settings.MQTTRule+id])), err
+		if err != nil {
+			return nil, err
+		}
+
+		old := rules.Decode(id, values[settings.MQTTRule+id])
+		ending, err := k.endAllTopics(values, old, by)
+		return append(ending, spelledOut(entries, old)...), err
 	})
 	if err == nil {
 		k.refresh()
@@ -118,6 +144,9 @@ func spelledOut(entries []settings.Entry, r *rules.Stored) []settings.Entry {
 		if filters := r.Filters(a); len(filters) > 0 {
 			object += " " + a.String() + "=" + strings.Join(filters, ",")
 		}
+	}
+	if len(r.Except) > 0 {
+		object += " except=" + strings.Join(r.Except, ",")
 	}
 	for _, e := range entries {
 		if e.Audit != nil {

@@ -13,7 +13,7 @@ import (
 )
 
 // maxBody is enough for the largest rule, even if JSON escapes each of its characters.
-const maxBody = 64 << 10
+const maxBody = 256 << 10
 
 // Options configure the routes.
 type Options struct {
@@ -98,7 +98,7 @@ func (h handler) delete(ctx context.Context, c *rest.Call) error {
 
 func (h handler) explain(ctx context.Context, c *rest.Call) error {
 	q := c.R.URL.Query()
-	publish, subscribe, err := h.Rights.Explain(ctx, rules.Subject{Device: q.Get("device"), User: q.Get("user"), Login: q.Get("login")}, q.Get("topic"))
+	publish, subscribe, err := h.Rights.Explain(ctx, rules.Subject{Device: q.Get("device"), User: q.Get("user"), Login: q.Get("login")}, q.Get("clientId"), q.Get("topic"))
 	if err != nil {
 		return err
 	}

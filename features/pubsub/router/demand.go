@@ -104,7 +104,7 @@ func (d *demand) lookUp(ctx context.Context, rights Rights) {
 		var wg sync.WaitGroup
 		for _, who := range part {
 			wg.Go(func() {
-				switch grant, err := rights.Lookup(ctx, who); {
+				switch grant, err := rights.Lookup(ctx, who, ""); {
 				case err != nil:
 				case grant.Disabled(): // its rights are unknown until the device is enabled again
 					grant.Release()

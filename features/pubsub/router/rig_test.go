@@ -58,10 +58,10 @@ func (r *rig) must(err error) {
 }
 
 func (r *rig) Admit(ctx context.Context, h *bus.Hello, _ func()) (Grant, error) {
-	return r.Lookup(ctx, h.Who)
+	return r.Lookup(ctx, h.Who, h.ClientID)
 }
 
-func (r *rig) Lookup(_ context.Context, who bus.Principal) (Grant, error) {
+func (r *rig) Lookup(_ context.Context, who bus.Principal, _ string) (Grant, error) {
 	if _, deleted := r.deleted.Load(who.Name); deleted {
 		return nil, ingest.ErrUnauthorized
 	}

@@ -13,8 +13,9 @@ type Rights interface {
 	// user is deleted before [Grant.Release], Admit's caller is told through revoked, which does not block.
 	Admit(ctx context.Context, h *bus.Hello, revoked func()) (Grant, error)
 	// Lookup returns the current rights of a user or device that need not be connected. The error wraps
-	// ingest.ErrUnauthorized only if the user or device is known not to exist.
-	Lookup(ctx context.Context, who bus.Principal) (Grant, error)
+	// ingest.ErrUnauthorized only if the user or device is known not to exist. clientID is empty if the
+	// caller asks for all clients of a shared login.
+	Lookup(ctx context.Context, who bus.Principal, clientID string) (Grant, error)
 }
 
 // Grant holds the rights of a user or device. It follows changes of rules, roles and tags until it is
@@ -25,8 +26,8 @@ type Grant interface {
 	// MayRead reports whether the client may read a message. The answer can depend on the message's
 	// topic, publisher and time.
 	MayRead(m *bus.Message) bool
-	// Undecided reports that the client's group of devices is unknown for now. The other methods then
-	// refuse what they might allow later.
+	// Undecided reports that the client's group of devices is unknown for now, or that the rights depend on
+	// a client ID that Lookup did not get. The other methods then refuse what they might otherwise allow.
 	Undecided() bool
 	// Disabled reports that the client is a disabled device, which has no rights until it is enabled again.
 	Disabled() bool

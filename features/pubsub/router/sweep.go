@@ -112,7 +112,7 @@ func (r *Router) withOwners(ctx context.Context, all []offline, use func(offline
 		var wg sync.WaitGroup
 		for _, s := range part {
 			wg.Go(func() {
-				grant, failure := r.o.Rights.Lookup(ctx, s.ref.Who())
+				grant, failure := r.o.Rights.Lookup(ctx, s.ref.Who(), s.ref.ClientID)
 				mu.Lock()
 				defer mu.Unlock()
 				if failure == nil {

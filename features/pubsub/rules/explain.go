@@ -31,11 +31,13 @@ func (p *Policy) Explain(c *Client, action Action, topic string) Decision {
 	case c.User.Limited() && a.all[action]:
 		return Decision{Allowed: true, Reason: "only devices in the operator's group may use the topic"}
 	case a.all[action] && c.Login != "":
-		return Decision{Allowed: true, Reason: "a shared login without a rule may use all topics"}
+		return Decision{Allowed: true, Reason: `the login has the setting "all topics", which its first rule ends`}
 	case a.all[action] && c.User.Role == users.Viewer:
 		return Decision{Allowed: true, Reason: "a viewer who is not limited to topics may subscribe to all topics"}
 	case a.all[action]:
 		return Decision{Allowed: true, Reason: fmt.Sprintf("an %s may use all topics", c.User.Role)}
+	case r == nil && a.sensorRule(action, topic) != nil:
+		return Decision{Allowed: true, Reason: fmt.Sprintf("the sensor rule %s matches the topic", a.sensorRule(action, topic).Name)}
 	case r == nil:
 		return p.Refuse(c, action, topic)
 	case r.ID == "":
@@ -56,7 +58,7 @@ func (p *Policy) Refuse(c *Client, action Action, topic string) Decision {
 	case slices.ContainsFunc(p.rules, func(r *Stored) bool { return isForNamesake(r, c, action, topic) }):
 		d.Reason = fmt.Sprintf("the rule that allowed it is for an earlier %s, which was deleted", c.Subject())
 	case c.Login != "":
-		d.Reason += ", and a shared login with a rule has only the topics of its rules"
+		d.Reason = p.Access(c).loginRefusal(action, topic)
 	case c.Device == "" && action == Publish:
 		d.Reason += ", and a viewer needs a rule to publish"
 	case c.Device == "":
@@ -69,6 +71,19 @@ func (p *Policy) Refuse(c *Client, action Action, topic string) Decision {
 		d.Reason += fmt.Sprintf(", and the default {id}/# does not apply, because %s is the first level of %s", first, p.reserved[first])
 	}
 	return d
+}
+
+// loginRefusal says why a shared login may not use a topic.
+func (a *Access) loginRefusal(action Action, topic string) string {
+	for _, r := range a.bound {
+		if matchesAny(r.Filters(action), topic) {
+			return fmt.Sprintf("the rule %s makes an exception for it", r.stored.ID)
+		}
+	}
+	if a.needsClientID {
+		return "no rule allows it for every client; to apply the rules with {clientId}, give a client ID"
+	}
+	return "no rule allows it, and a shared login has only the topics of its rules"
 }
 
 func isForNamesake(r *Stored, c *Client, action Action, topic string) bool {
@@ -97,14 +112,14 @@ func family(c *Client, topic string) string {
 // suggest returns the command that adds a rule for a topic, or "" if no rule can name the topic.
 func suggest(c *Client, action Action, topic string) string {
 	subject, filter := c.Subject(), family(c, topic)
-	if strings.Contains(filter, placeholder) || subject.checkFilter(filter) != nil {
+	if strings.Contains(filter, placeholder) || strings.Contains(filter, ClientID) || subject.CheckFilter(filter) != nil {
 		return ""
 	}
-	who := "--user " + shellword.Quote(subject.User)
+	who := []string{"--user", subject.User}
 	if subject.Device != "" {
-		who = "--device " + shellword.Quote(subject.Device)
+		who = []string{"--device", subject.Device}
 	} else if subject.Login != "" {
-		who = "--login " + shellword.Quote(subject.Login)
+		who = []string{"--login", subject.Login}
 	}
-	return fmt.Sprintf("gemello mqtt allow %s --%s %s", who, action, shellword.Quote(filter))
+	return shellword.Gemello("mqtt", "allow").With(who...).With("--"+action.String(), filter).String()
 }

@@ -24,7 +24,9 @@ func stored(t testing.TB, r Rule) *Stored {
 	return s
 }
 
-func both(s Subject, filters ...string) Rule { return Rule{s, filters, filters} }
+func both(s Subject, filters ...string) Rule {
+	return Rule{Subject: s, Publish: filters, Subscribe: filters}
+}
 
 func deviceWith(p *Policy, id, tags string) *Client {
 	return &Client{Device: id, Generation: generation, Selected: p.Select(id, query.JSON(`{"tags":`+tags+`}`))}

@@ -22,6 +22,11 @@ type Policy struct {
 	conditions    []*condition // sorted by text
 	tagConditions []string
 	reserved      map[string]string // says for each reserved first level who uses it
+
+	// Only shared logins have the following.
+	unshared     map[named][]*Stored // the rules that are not plain
+	sensors      map[named][]*SensorRule
+	sensorsOfAll []*SensorRule
 }
 
 // named identifies one device or user over time.
@@ -31,18 +36,25 @@ type named struct {
 }
 
 // NewPolicy returns the policy of a hub's rules. sinks has the first level of each MQTT sink's topic, by
-// the sink's name. templates has the template of each sensor rule of a shared login, by the rule's name.
-func NewPolicy(all []*Stored, sinks, templates map[string]string) *Policy {
-	p := &Policy{rules: all, named: map[named]*filters{}, reserved: map[string]string{}}
+// the sink's name. sensors are the sensor rules of shared logins.
+func NewPolicy(all []*Stored, sinks map[string]string, sensors []*SensorRule) *Policy {
+	p := &Policy{
+		rules: all, named: map[named]*filters{}, reserved: map[string]string{},
+		unshared: map[named][]*Stored{}, sensors: map[named][]*SensorRule{},
+	}
 	for name, level := range sinks {
 		p.reserve(level, "the topic of the sink "+name)
 	}
-	for name, template := range templates {
-		p.reserve(template, "the template of the sensor rule "+name)
+	for _, r := range sensors {
+		p.addSensorRule(r)
 	}
 	for _, r := range all {
 		if f := p.filtersOf(r); f != nil {
-			f.add(r)
+			if key := (named{r.Subject, r.Generation}); r.IsPlain() {
+				f.add(r)
+			} else {
+				p.unshared[key] = append(p.unshared[key], r)
+			}
 			for _, filter := range slices.Concat(r.Publish, r.Subscribe) {
 				p.reserve(filter, "a filter of the rule "+r.ID)
 			}
@@ -105,8 +117,12 @@ type Client struct {
 	User       users.User // zero for a device
 	Login      string     // the name of a shared login, or ""
 	Generation string
-	Disabled   bool     // the client has no rights
-	Selected   []string // the result of Policy.Select for a device
+	// Only a shared login has the following two. ClientID is empty if no single client is meant.
+	LoginTopics LoginTopics
+	ClientID    string
+
+	Disabled bool     // the client has no rights
+	Selected []string // the result of Policy.Select for a device
 	// InGroup reports whether a device is in the group of a limited user. If it is nil, no device is.
 	InGroup func(deviceID string) bool
 	// SharedGateways returns the devices that match the group's condition, but that InGroup leaves out. It may be nil.
@@ -128,6 +144,11 @@ type Access struct {
 	filters []*filters
 	// inGroup is nil unless the client is a limited user, who can publish only to the topics that it accepts.
 	inGroup func(topic string) bool
+
+	// Only a shared login has the following.
+	bound         []boundRule
+	sensors       []*SensorRule
+	needsClientID bool
 }
 
 // Access returns the rights of a client.
@@ -144,7 +165,9 @@ func (p *Policy) Access(c *Client) *Access {
 		a.filters = append(a.filters, f)
 	}
 	if c.Login != "" {
-		a.all = [2]bool{Publish: !p.HasRules(c), Subscribe: !p.HasRules(c)}
+		a.all = [2]bool{Publish: p.HasAllTopics(c), Subscribe: p.HasAllTopics(c)}
+		a.sensors = p.SensorRules(c)
+		a.bind(p.unshared[named{c.Subject(), c.Generation}], c.ClientID)
 	} else if c.Device == "" {
 		a.all = [2]bool{Publish: c.User.MayInGroup(users.Operate), Subscribe: c.User.MayInGroup(users.ReadHub)}
 		if c.User.Limited() {
@@ -166,7 +189,8 @@ func (p *Policy) Access(c *Client) *Access {
 // checked that the topic is valid, and not one of Azure's. For a limited user who reads, the caller
 // must also check who has published each message.
 func (a *Access) Allows(action Action, topic string) bool {
-	return (a.all[action] || a.rule(action, topic) != nil) && !a.leavesGroup(action, topic)
+	hasRight := a.all[action] || a.rule(action, topic) != nil || a.sensorRule(action, topic) != nil
+	return hasRight && !a.leavesGroup(action, topic)
 }
 
 // leavesGroup reports whether a limited user would publish to a topic that is not the group's own.
@@ -181,10 +205,16 @@ func (a *Access) rule(action Action, topic string) *Stored {
 			return r
 		}
 	}
+	for i := range a.bound {
+		if a.bound[i].allows(action, topic) {
+			return a.bound[i].stored
+		}
+	}
 	return nil
 }
 
 // ReadsAny reports whether the client may read at least one topic that matches a valid filter.
 func (a *Access) ReadsAny(filter string) bool {
-	return a.all[Subscribe] || slices.ContainsFunc(a.filters, func(f *filters) bool { return f[Subscribe].overlaps(filter, a.own, true) })
+	return a.all[Subscribe] || slices.ContainsFunc(a.filters, func(f *filters) bool { return f[Subscribe].overlaps(filter, a.own, true) }) ||
+		slices.ContainsFunc(a.bound, func(r boundRule) bool { return r.readsAny(filter) })
 }

@@ -18,6 +18,7 @@ const (
 	MaxRules      = 1000
 	MaxConditions = 100 // different values of Subject.Devices
 	MaxFilters    = 16  // of one rule, for each Action
+	MaxExceptions = 64  // of one rule
 	MaxFilter     = 256 // bytes
 	MaxCondition  = 1024
 	maxUserName   = 64
@@ -95,6 +96,8 @@ type Rule struct {
 	Subject
 	Publish   []string `json:"publish"`
 	Subscribe []string `json:"subscribe"`
+	// Except takes topics out of this rule of a shared login, for both actions. Another rule can allow them.
+	Except []string `json:"except,omitempty"`
 }
 
 // Filters returns the rule's filters for an action.
@@ -120,28 +123,50 @@ func (r *Rule) Normalize() error {
 			return fmt.Errorf("the rule has %d topic filters for one action; use at most %d, or several rules", len(*filters), MaxFilters)
 		}
 		for _, filter := range *filters {
-			if err := r.checkFilter(filter); err != nil {
+			if err := r.CheckFilter(filter); err != nil {
 				return fmt.Errorf("cannot allow %.80q: %w", filter, err)
 			}
+		}
+	}
+	return r.normalizeExceptions()
+}
+
+func (r *Rule) normalizeExceptions() error {
+	r.Except = slices.Compact(slices.Sorted(slices.Values(r.Except)))
+	switch {
+	case len(r.Except) > 0 && r.Login == "":
+		return errors.New("only the rule of a shared login can have exceptions; name the allowed topics instead")
+	case len(r.Except) > MaxExceptions:
+		return fmt.Errorf("the rule has %d exceptions; use at most %d", len(r.Except), MaxExceptions)
+	}
+
+	for _, filter := range r.Except {
+		if err := r.CheckFilter(filter); err != nil {
+			return fmt.Errorf("cannot make an exception for %.80q: %w", filter, err)
 		}
 	}
 	return nil
 }
 
-func (s Subject) checkFilter(filter string) error {
+// CheckFilter returns why a rule for the subject cannot have a topic filter, or nil.
+func (s Subject) CheckFilter(filter string) error {
 	if len(filter) > MaxFilter {
 		return fmt.Errorf("the topic filter has %d bytes; a rule allows at most %d", len(filter), MaxFilter)
 	}
 	if err := mqtttopic.CheckFilter(filter); err != nil {
 		return err
 	}
+	if s.Login != "" {
+		filter = strings.ReplaceAll(filter, ClientID, "client")
+	}
+
 	levels := strings.Split(filter, "/")
 	hasID := slices.Contains(levels, placeholder)
 	switch {
 	case strings.ContainsFunc(filter, printable.Hides):
 		return errors.New("the topic filter contains a control character")
 	case slices.ContainsFunc(levels, func(level string) bool { return level != placeholder && strings.ContainsAny(level, "{}") }):
-		return errors.New("the only placeholder is {id}, and it must be a whole level; use + for any other level with braces")
+		return errors.New("the only placeholder is {id} as a whole level, or {clientId} for a shared login; use + for any other level with braces")
 	case hasID && !s.mayUseID():
 		return errors.New("{id} has no value for this subject, because it stands only for a device ID without +, # or a leading $")
 	case hasID && levels[0] == "+":
@@ -169,6 +194,9 @@ func (r *Rule) ID() string {
 	if r.Login != "" { // the other rules keep the IDs of earlier releases
 		text = fmt.Appendf(text, " %+q", r.Login)
 	}
+	if len(r.Except) > 0 {
+		text = fmt.Appendf(text, " %+q", r.Except)
+	}
 
 	sum := sha256.Sum256(text)
 	return hex.EncodeToString(sum[:5])
@@ -176,5 +204,6 @@ func (r *Rule) ID() string {
 
 // Equal reports whether two normalized rules are the same.
 func (r *Rule) Equal(other *Rule) bool {
-	return r.Subject == other.Subject && slices.Equal(r.Publish, other.Publish) && slices.Equal(r.Subscribe, other.Subscribe)
+	return r.Subject == other.Subject && slices.Equal(r.Publish, other.Publish) && slices.Equal(r.Subscribe, other.Subscribe) &&
+		slices.Equal(r.Except, other.Except)
 }

@@ -38,6 +38,9 @@ func TestInvalidRulesAreRefused(t *testing.T) {
 		{both(d, "devices/{id}/messages/events/#"), "Azure"},
 		{both(Subject{User: "u"}, "a/{id}"), "no value"},
 		{both(Subject{Device: "d/m"}, "a/{id}"), "no value"},
+		{both(d, "a/{clientId}"), "only placeholder"},
+		{Rule{Subject: d, Publish: []string{"#"}, Except: []string{"a"}}, "only the rule of a shared login"},
+		{Rule{Subject: Subject{Login: "l"}, Publish: []string{"#"}, Except: []string{"#/a"}}, "last level"},
 		{where(" "), "specify a device"},
 		{where("FROM devices"), "use * for all"},
 		{where("tags.a = "), "invalid condition"},
@@ -68,6 +71,15 @@ func TestTheStoredBytes(t *testing.T) {
 		if broken.Err == nil || NewPolicy([]*Stored{broken}, nil, nil).Access(&Client{Device: "z2m", Generation: "1"}).Allows(Publish, "a") {
 			t.Errorf("%s is accepted", value)
 		}
+	}
+}
+
+func TestTheStoredBytesOfAnImportedRule(t *testing.T) {
+	s := stored(t, Rule{Subject: Subject{Login: "l"}, Publish: []string{"{clientId}/#"}, Except: []string{"b", "a"}})
+	s.Created, s.Imported = time.Date(2030, 1, 2, 12, 0, 0, 0, time.UTC), true
+	const want = `{"version":1,"login":"l","publish":["{clientId}/#"],"subscribe":[],"except":["a","b"],"generation":"1","created":"2030-01-02T12:00:00Z","imported":true}`
+	if got, err := s.Encode(); err != nil || string(got) != want || s.ID != "301522743f" {
+		t.Errorf("%s: %s (%v)", s.ID, got, err)
 	}
 }
 

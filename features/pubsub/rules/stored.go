@@ -16,6 +16,8 @@ type Stored struct {
 	// Generation is that of the device or user when the rule was added. It is empty for a condition.
 	Generation string    `json:"generation,omitempty"`
 	Created    time.Time `json:"created"`
+	// Imported says that the rule comes from an ACL, so the next import of its login replaces it.
+	Imported bool `json:"imported,omitempty"`
 	// Err says why the setting cannot be read. Such a rule is empty, and allows nothing.
 	Err error `json:"-"`
 }

@@ -15,7 +15,7 @@ import (
 
 type unknownRights struct{ router.Rights }
 
-func (unknownRights) Lookup(context.Context, bus.Principal) (router.Grant, error) {
+func (unknownRights) Lookup(context.Context, bus.Principal, string) (router.Grant, error) {
 	return nil, device.ErrUnavailable
 }
 
