@@ -2150,8 +2150,12 @@ export interface components {
             password: "set" | "imported" | "none";
             /** @description The networks whose clients need no known user name. */
             anonymous?: string[];
-            /** @description False if MQTT rules name the login's topics. */
+            /** @description The login may use all topics. Its first MQTT rule ends this setting. */
             allTopics: boolean;
+            /** @description MQTT rules give topics to the login. */
+            hasRules: boolean;
+            /** @description The sensor rules whose topics the login may publish to. */
+            sensorRules?: string[];
             /** Format: date-time */
             created?: string;
             /** Format: date-time */
@@ -2168,7 +2172,7 @@ export interface components {
                 /** @enum {unknown} */
                 result: "created" | "updated" | "unchanged";
             }[];
-            /** @description What in the node's configuration keeps the clients out. */
+            /** @description Which logins have all topics or none, which lines of the ACL have no effect, and what in the node's configuration keeps the clients out. */
             warnings?: string[];
         };
         /** @description Specify exactly one of `device`, `devices`, `user` and `login`, and at least one topic filter. */
@@ -2181,10 +2185,12 @@ export interface components {
             user?: string;
             /** @description The name of an existing shared login, which then has only the topics of its rules. */
             login?: string;
-            /** @description At most 16 topic filters. The level `{id}` stands for the device's ID. */
+            /** @description At most 16 topic filters. The level `{id}` stands for the device's ID. For a shared login, `{clientId}` stands for the MQTT client ID. */
             publish?: string[];
             /** @description At most 16 topic filters, as for `publish`. */
             subscribe?: string[];
+            /** @description At most 64 filters of topics that this rule leaves out. Only for a shared login. */
+            except?: string[];
         };
         MQTTRule: {
             effects?: components["schemas"]["Effects"];
@@ -2196,6 +2202,7 @@ export interface components {
             login?: string;
             publish: string[];
             subscribe: string[];
+            except?: string[];
             /** Format: date-time */
             created?: string;
             /** @description Why the rule has no effect, for example because its device was deleted. */
@@ -3907,7 +3914,7 @@ export interface components {
             /** @description How many of them count toward `create`. */
             created: number;
             problems?: string[];
-            /** @description By outcome: stored, disabled, unassigned, taken, limit, unnamed, unmatched or failed. */
+            /** @description By outcome: stored, disabled, skipped, unassigned, taken, limit, unnamed, unmatched or failed. */
             outcomes: {
                 [key: string]: components["schemas"]["SensorOutcome"];
             };

@@ -103,7 +103,10 @@ test('a shared login is listed with its rights, and can be deleted', async (t) =
 
   const logins = page.getByRole('region', { name: 'Shared logins' });
   await eventually(async () =>
-    match(await logins.innerText(), /plugs[^]*Has a password[^]*10\.0\.0\.0\/8[^]*its sensor rules/),
+    match(
+      await logins.innerText(),
+      /plugs[^]*Has a password[^]*10\.0\.0\.0\/8[^]*its sensor rules/,
+    ),
   );
   await accessible(page);
 
