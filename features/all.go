@@ -88,7 +88,7 @@ func All(o Options) []hub.Feature {
 		devicetypes.Feature(&types), // this and the following features need Parts.Past, which history sets
 		alarms.Feature(&rules, alarms.Needs{SinkProblems: outputs.SinkProblems, RuleWarnings: types.RuleWarnings, Units: types.Units}, o.Alarms),
 		postgres.Feature(),
-		repair.Feature(&repairs, repair.Needs{Types: types.Stored, Corrections: past.Corrections}, o.Repairs),
+		repair.Feature(&repairs, repair.Needs{Types: types.Stored, Corrections: past.Corrections, Unmarked: past.Unmarked}, o.Repairs),
 		backups.Feature(&saved, backups.Needs{Commits: commits, History: &past, Pace: o.Backup}),
 		problems.Feature(),
 	}

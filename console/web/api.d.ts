@@ -1952,6 +1952,10 @@ export interface components {
         HistoryImport: {
             /** @description Up to 32 lowercase letters and digits. Requests with the same ID form one import. By default, the node chooses a new ID. */
             id?: string;
+            /** @description A further request with the same ID follows. If it does not come within about a minute, the hub undoes the import. */
+            more?: boolean;
+            /** @description The response to an earlier request has listed the import. The hub refuses this request if the import has been undone. */
+            continues?: boolean;
             /** @description Each body is a message, which the drivers of its sender's type read. */
             raw?: boolean;
             /** @description Check the readings and run the drivers, but store nothing. */

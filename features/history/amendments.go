@@ -17,6 +17,7 @@ import (
 	"github.com/gemello/gemello/features/history/witness"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/pastsql"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
@@ -24,10 +25,11 @@ import (
 	"github.com/gemello/gemello/windows/reasons"
 )
 
-// newAmendments returns the service that corrects the past.
-func newAmendments(p *hub.Parts, needs Needs, past pastsql.Service, rewriting *rewriter) *amend.Service {
+// newAmendments returns the service that changes the past. k is nil on a node without a history.
+func newAmendments(p *hub.Parts, needs Needs, past pastsql.Service, rewriting *rewriter, k *keeper) *amend.Service {
 	o := amend.Options{
-		Store: rewriting.corrections, Reader: rewriting.Reader, Fleet: p.Actors.Registry, Types: needs.Types,
+		Store: rewriting.corrections, Deleted: rewriting.deletions, Reader: rewriting.Reader, Fleet: p.Actors.Registry, Types: needs.Types,
+		IsAlone: p.OtherNodes == nil, Trouble: p.Trouble,
 		Ready: func() error { return p.Actors.CheckLevel(actors.LevelCorrections, "corrections of the past") },
 		Mark: func(ctx context.Context, c corrections.Change, timesIn amend.TimesIn) error {
 			return markChange(ctx, p, c, timesIn)
@@ -37,11 +39,19 @@ func newAmendments(p *hub.Parts, needs Needs, past pastsql.Service, rewriting *r
 			kept, err := past.Keeps(ctx, history.Devices)
 			return kept.Longest(), err
 		},
+		Imported: func() windows.Span {
+			facts, _ := rewriting.Facts.Known(history.Devices) // queries report the error
+			return facts.Imported.Span()
+		},
+		Stamp: func() time.Time {
+			_, stamp := p.Log.Now()
+			return stamp
+		},
 		Now: past.Now, Logger: p.Logger, Registerer: p.Registerer,
 	}
 
-	if rewriting.Recorder != nil {
-		o.File = rewriting.fileCorrections
+	if k != nil {
+		o.Recorder, o.File = k, rewriting.fileCorrections
 	}
 	return amend.New(o)
 }
@@ -74,6 +84,10 @@ func (w *rewriter) Corrected(row *history.Row) ([]byte, error) {
 
 // markChange implements [amend.Options.Mark].
 func markChange(ctx context.Context, p *hub.Parts, c corrections.Change, timesIn amend.TimesIn) error {
+	if c.Import != nil {
+		return markImport(ctx, p, c.Time, spansOf(c.Import))
+	}
+
 	shared := p.Actors.SharedSettings()
 	if err := shared.CatchUpShared(ctx); err != nil {
 		return err
@@ -96,14 +110,18 @@ func markChange(ctx context.Context, p *hub.Parts, c corrections.Change, timesIn
 		list = append(list, marksOfChange(&readers[i], c, timesIn)...)
 	}
 
-	if len(list) == 0 {
-		return err
-	}
-	return p.Actors.Catalog.AppendMarks(ctx, list)
+	return cmp.Or(err, publishMarks(ctx, p, list))
 }
 
 // marksOfChange returns the marks by which a pipeline follows a change.
 func marksOfChange(r *catalog.Repairable, c corrections.Change, timesIn amend.TimesIn) []marks.Mark {
+	switch {
+	case c.IsErasure(): // the rows that have counted the device stay as they are
+		return nil
+	case c.Import != nil:
+		return marksOf(r, c.Time, spansOf(c.Import))
+	}
+
 	exact := *r
 	exact.OwnTime = false // eventsOf has allowed for that
 
@@ -190,14 +208,18 @@ func adviceOn(p *hub.Parts, c corrections.Change) (list []string) {
 		}
 
 		first := slices.MinFunc(events, func(a, b windows.Span) int { return cmp.Compare(a.After, b.After) }).FromMillis()
-		list = append(list, fmt.Sprintf("pipeline %s has no setting repair; to correct its rows, run 'gemello pipeline repair %[1]s --from %s'",
-			r.Name, time.UnixMilli(max(first-1, 0)).UTC().Format(time.RFC3339)))
+		list = append(list, fmt.Sprintf("pipeline %s has no setting repair; to correct its rows, run '%s'",
+			r.Name, repairFrom(r.Name, time.UnixMilli(max(first-1, 0)))))
 	}
 
 	if c.Correction != nil {
 		list = append(list, p.Actors.Catalog.BeyondRepair()...)
 	}
 	return list
+}
+
+func repairFrom(name string, from time.Time) shellword.Command {
+	return shellword.Gemello("pipeline", "repair").Operands(name).With("--from", from.UTC().Format(time.RFC3339))
 }
 
 // readsAnyField reports false if a correction, which may be nil, is only about fields that a pipeline does not read.

@@ -6,6 +6,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/gemello/gemello/actors/partition/marks"
 	"github.com/gemello/gemello/features/history/corrections"
 	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/features/history/rowfile"
@@ -23,6 +24,7 @@ type Exports struct {
 	reader history.Reader
 
 	corrections *corrections.Store
+	unmarked    func() []marks.Dated
 }
 
 // Corrections returns the voids and corrections of a device, as far as this node knows them.

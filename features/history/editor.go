@@ -1,7 +1,6 @@
 package history
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,17 +8,13 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors"
-	"github.com/gemello/gemello/actors/settings"
-	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/features/history/amend"
 	"github.com/gemello/gemello/features/history/corrections"
 	"github.com/gemello/gemello/features/history/deletions"
 	"github.com/gemello/gemello/features/history/editapi"
-	"github.com/gemello/gemello/features/history/recorder"
-	"github.com/gemello/gemello/features/history/rowfile"
 	"github.com/gemello/gemello/features/history/witness"
 	"github.com/gemello/gemello/hub"
-	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
 )
@@ -34,114 +29,53 @@ const (
 // dropInterval is how often the node that records looks for deletions that hide nothing any more.
 const dropInterval = time.Hour
 
-const (
-	// timesTimeout leaves a deletion most of the time of its request.
-	timesTimeout = 12 * time.Second
-	// copiesLast is how long alarms can have values of a deleted device, which backups leave out.
-	copiesLast = 8 * 24 * time.Hour
-)
+// copiesLast is how long alarms can have values of a deleted device, which backups leave out.
+const copiesLast = 8 * 24 * time.Hour
 
 // editor implements [editapi.Editor].
 type editor struct {
 	p       *hub.Parts
-	deleted *deletions.Store
+	changes *amend.Service
 	keeper  *keeper // nil if the node has no history
 	whyOff  string
-
-	reader      history.Reader // hides deleted rows
-	corrections *corrections.Store
-	types       func() pastsql.Types
-	typeOf      func(context.Context, string, *device.Twin) (editapi.SenderType, error)
+	typeOf  func(context.Context, string, *device.Twin) (editapi.SenderType, error)
 }
 
-// Delete works without a history too, because queries then read the log.
-//
-// The device's partition goes first. Its record separates the messages whose latest values are deleted
-// from later messages, and the time of that record then hides the same messages in the history. If the
-// second step fails, the caller gets an error and repeats both steps.
+// ready fails until all nodes know the stored changes of imports and erasures.
+func (e editor) ready() error { return e.p.Actors.CheckLevel(actors.LevelChanges, editWhat) }
+
+// Delete implements [editapi.Editor].
 func (e editor) Delete(ctx context.Context, id string, by device.Audit) (editapi.Deleted, error) {
-	if err := e.p.Actors.CheckLevel(editLevel, editWhat); err != nil {
+	if err := e.ready(); err != nil {
 		return editapi.Deleted{}, err
 	}
-	at, registered, err := e.p.Actors.Registry.Forget(ctx, id, by)
-	if err != nil {
-		return editapi.Deleted{}, err
-	}
-
-	times := e.timesOf(ctx, id, at)
-	hadMessages := times != nil && !times.IsEmpty()
-	if err := e.deleted.Add(ctx, id, at.UnixMilli(), times, by); err != nil {
-		return editapi.Deleted{}, fmt.Errorf("the latest values of device %s were deleted, but its history may still be visible; repeat the deletion: %w", id, err)
-	}
-
-	err = cmp.Or(e.deleted.NoteHidden(ctx, id, at.UnixMilli(), e.p.Past.Now().UnixMilli()), e.corrections.Forget(ctx, id))
-	if types := e.types(); types != nil && err == nil {
-		err = types.Forget(ctx, id)
-	}
-	if err != nil {
-		return editapi.Deleted{}, fmt.Errorf("the history of device %s was deleted, but its corrections or examples may be left; repeat the deletion: %w", id, err)
-	}
-	return editapi.Deleted{DeviceID: id, Through: at.UTC(), Registered: registered, HadMessages: hadMessages}, nil
-}
-
-// timesOf returns the times of the rows that a deletion is about to hide, or nil if they cannot be read in time.
-// A damaged file must not prevent an erasure.
-func (e editor) timesOf(ctx context.Context, id string, through time.Time) *deletions.Collector {
-	ctx, cancel := context.WithTimeout(ctx, timesTimeout)
-	defer cancel()
-
-	f := history.Filter{To: through.UnixMilli() + 1, Keys: []string{id}, Columns: history.Key | history.Time | history.Properties | history.Readings}
-	snapshot, err := e.reader.Open(ctx, history.Devices, f)
-	if err != nil {
-		return nil
-	}
-	defer snapshot.Close()
-
-	times := &deletions.Collector{}
-	for _, part := range snapshot.Parts {
-		err := part.Scan(ctx, func(b *history.Batch) error {
-			for i := range b.Len {
-				times.Add(new(b.Row(i)))
-			}
-			return nil
-		})
-		if err != nil {
-			return nil
-		}
-	}
-	return times
+	return e.changes.Erase(ctx, id, by)
 }
 
 // Import implements [editapi.Editor].
-func (e editor) Import(ctx context.Context, rows *rowfile.Buffer, im history.Import, what string, by device.Audit) (int64, error) {
+func (e editor) Import(ctx context.Context, part *editapi.Part, by device.Audit) (int64, error) {
 	if e.keeper == nil {
 		return 0, fmt.Errorf("%w: there is no history to import into, because %s", device.ErrArgument, e.whyOff)
 	}
-	if err := e.p.Actors.CheckLevel(editLevel, editWhat); err != nil {
+	if err := e.ready(); err != nil {
 		return 0, err
 	}
-	if err := e.p.Actors.CheckLevel(actors.LevelSnapshots, "raw imports"); err != nil && im.Raw {
-		return 0, err
-	} else if err != nil { // an older node would drop the import's description from the manifest
-		im = history.Import{}
-	}
-	return e.audited(ctx, "import", what, by, func() (int64, error) { return e.keeper.importRows(ctx, rows, im) })
+
+	adopt := func(ctx context.Context, c corrections.Change) (int64, error) { return e.keeper.adopt(ctx, c, part) }
+	return e.changes.Import(ctx, part.Import.ID, part.What, part.Rows, by, adopt)
 }
 
 // Undo implements [editapi.Editor].
-func (e editor) Undo(ctx context.Context, id, what string, by device.Audit) (int64, error) {
-	return e.audited(ctx, "delete", what, by, func() (int64, error) {
-		removed, err := e.keeper.delegate(ctx, flushRequest{Undo: id})
-		if err != nil {
-			err = fmt.Errorf("%w: cannot undo the import: %w", device.ErrUnavailable, err)
-		}
-		return removed, err
-	})
+func (e editor) Undo(ctx context.Context, im *history.Import, by device.Audit) (int64, error) {
+	if err := e.ready(); err != nil {
+		return 0, err
+	}
+	return e.changes.UndoImport(ctx, im, by)
 }
 
 // CorrectionsOf implements [editapi.Editor].
 func (e editor) CorrectionsOf(ctx context.Context, im *history.Import) (ids []string, err error) {
-	set, err := e.corrections.Load(ctx)
+	set, err := e.changes.Store.Load(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -154,20 +88,6 @@ func (e editor) CorrectionsOf(ctx context.Context, im *history.Import) (ids []st
 	})
 	slices.Sort(ids)
 	return ids, err
-}
-
-func (e editor) audited(ctx context.Context, action, what string, by device.Audit, edit func() (int64, error)) (int64, error) {
-	shared := e.p.Actors.SharedSettings()
-	change := device.SettingChange{Setting: "history-import", Action: action, Object: what, Audit: by}
-	if err := shared.Audit(ctx, change); err != nil {
-		return 0, err
-	}
-	rows, err := edit()
-	if err != nil {
-		settings.AuditFailure(ctx, shared.Audit, change)
-	}
-	// An edit can fail after its commit, and an earlier attempt may have failed before this step.
-	return rows, cmp.Or(err, shared.Put(ctx, deletions.Edited()))
 }
 
 // Imports implements [editapi.Editor].
@@ -201,35 +121,6 @@ func (e editor) Sender(ctx context.Context, ref device.Ref) (s editapi.Sender, _
 
 	s.Type, err = e.typeOf(ctx, ref.Device, &doc.Twin)
 	return s, err
-}
-
-// created implements [recorder.Origin.Created].
-func (k *keeper) created(ctx context.Context, id string) (int64, error) {
-	d, err := k.p.Actors.Registry.Twin(ctx, device.Ref{Device: id})
-	if errors.Is(err, device.ErrNotFound) {
-		return 0, nil
-	}
-	return d.Identity.Created().UnixMilli(), err
-}
-
-func (k *keeper) importRows(ctx context.Context, rows *rowfile.Buffer, im history.Import) (added int64, err error) {
-	staged, release, err := k.recorder.Stage(ctx, rows)
-	if errors.Is(err, recorder.ErrNotBegun) {
-		if _, err = k.delegate(ctx, flushRequest{}); err == nil {
-			staged, release, err = k.recorder.Stage(ctx, rows)
-		}
-	}
-	if err == nil {
-		defer release()
-		added, err = k.delegate(ctx, flushRequest{Staged: &staged, Import: im})
-	}
-	switch {
-	case err == nil:
-		return added, nil
-	case errors.Is(err, recorder.ErrNoRoom):
-		return 0, fmt.Errorf("%w%.0w", err, rest.ErrConflict)
-	}
-	return 0, fmt.Errorf("%w: cannot import the readings: %w", device.ErrUnavailable, err)
 }
 
 // dropDeletions removes the deletions that hide nothing any more. Only the goroutine of run calls it.

@@ -81,17 +81,16 @@ func open(p *hub.Parts, exports *Exports, needs Needs, adapt func(*recorder.Opti
 		Setback: func() windows.Span { return setback.Lost(p.Actors.SharedSettings()) }, Overlay: rewriting.correct,
 		Corrections: rewriting.corrections.Known,
 	}
-	edit := editor{p: p, deleted: rewriting.deletions, whyOff: reason, typeOf: needs.TypeOf}
+	edit := editor{p: p, whyOff: reason, typeOf: needs.TypeOf}
 	location := ""
 	if reason == "" {
-		k, err := openKeeper(p, needs, registry, edit.deleted, rewriting, scratch, adapt)
+		k, err := openKeeper(p, needs, registry, rewriting.deletions, rewriting, scratch, adapt)
 		if err != nil {
 			return nil, err
 		}
 		restorer, k.readerOf = k, readerWith(reading, rewriting.deletions)
 		state, reading.Store, reading.HasHistory, reading.OnDamage = k, k.store, k.hasHistory, k.noteDamage
 		reading.HasMirror, reading.OnMirrorDamage = k.mirrors.Has, k.discardMirror
-		hooks.Health = k.components
 		hooks.Run = k.run
 		hooks.Close = k.close
 		reading.Vanished, edit.keeper, rewriting.Recorder = k.recorder.Vanished, k, k.recorder
@@ -103,11 +102,13 @@ func open(p *hub.Parts, exports *Exports, needs Needs, adapt func(*recorder.Opti
 	} else {
 		hooks.Run = func(ctx context.Context) { watchInputs(ctx, p) }
 		warnOfUnusedFolder(p, nil)
-		if !p.IsGateway() {
-			p.Lead(lead.Job{Name: "rereads", Run: rewriting.lead, OnPartitionZero: true})
+		job := lead.Job{Name: "rereads", Run: rewriting.lead, OnPartitionZero: true}
+		if p.IsGateway() { // it has no rereads, but must finish an erasure
+			job.Run = func(ctx context.Context) { rewriting.amendments.Lead(ctx) }
 		}
+		p.Lead(job)
 	}
-	queries, err := openQueries(p, needs, reader.Hiding{Reader: reader.New(reading), Deleted: edit.deleted.Load}, registry, location, filepath.Join(scratch, "queries"))
+	queries, err := openQueries(p, needs, reader.Hiding{Reader: reader.New(reading), Deleted: rewriting.deletions.Load}, registry, location, filepath.Join(scratch, "queries"))
 	if err != nil {
 		return nil, err // the keeper has not done any I/O yet
 	}
@@ -115,11 +116,16 @@ func open(p *hub.Parts, exports *Exports, needs Needs, adapt func(*recorder.Opti
 	exports.reader, exports.corrections = queries.Reader, rewriting.corrections
 	rewriting.Reader, rewriting.Pace = queries.Reader, queries.Budget.Pace
 	rewriting.Facts, rewriting.Announce = witness.Store{Settings: p.Actors.SharedSettings()}, rewriting.announce
-	rewriting.amendments = newAmendments(p, needs, queries, rewriting)
+	rewriting.amendments = newAmendments(p, needs, queries, rewriting, edit.keeper)
 	if edit.keeper != nil {
 		edit.keeper.fileCorrections = rewriting.amendments.FileNow
 	}
-	edit.reader, edit.corrections, edit.types = queries.Reader, rewriting.corrections, needs.Types
+	edit.changes, exports.unmarked = rewriting.amendments, rewriting.unmarked
+
+	hooks.Health = rewriting.amendments.Health
+	if k := edit.keeper; k != nil {
+		hooks.Health = func() []api.Component { return append(k.components(), rewriting.amendments.Health()...) }
+	}
 
 	hooks.Calls = append(calls(p.Node, edit.keeper), queries.Running.Calls()...)
 	hooks.AdminRoutes = func(a *api.Admin) []rest.Route {
@@ -151,7 +157,7 @@ func openKeeper(p *hub.Parts, needs Needs, registry *topics.Registry, deleted *d
 		return nil, err
 	}
 	k := &keeper{
-		p: p, location: location, topics: registry, deleted: deleted, sharing: watchSharing(p, location), metrics: newMetrics(p.Registerer),
+		p: p, location: location, topics: registry, deleted: deleted, changes: rewriting.corrections, sharing: watchSharing(p, location), metrics: newMetrics(p.Registerer),
 		mirrors: topics.NewMirrors(p.Actors.SharedSettings()), store: manifest.NewStore(location, hubID), lastRecorded: p.Clock.Now(), settled: make(chan struct{}),
 		reading: share.New(share.Options{Size: 2, Reserved: 1, PerHolder: 1, Waiting: math.MaxInt}),
 		saved:   needs.Backups, rewriting: rewriting,
@@ -160,7 +166,7 @@ func openKeeper(p *hub.Parts, needs Needs, registry *topics.Registry, deleted *d
 	k.role = p.Lead(lead.Job{Name: "history", Run: func(ctx context.Context) { k.lead(ctx, rewriting) }})
 	o := recorder.Options{
 		Log: p.Log, Hub: p.Config.Hub, Store: k.store, Sources: k.sourcesWithMirrors, Deleted: deleted.Known, MaxBytes: int64(p.Config.History.MaxBytes),
-		Announce: k.announceImport, Overlay: rewriting.correctCopy, Facts: witness.Store{Settings: p.Actors.SharedSettings()}.Load,
+		Announce: k.announceImport, IsWanted: k.isWanted, Overlay: rewriting.correctCopy, Facts: witness.Store{Settings: p.Actors.SharedSettings()}.Load,
 		Commits: needs.Commits, Shared: p.OtherNodes != nil, BufferBytes: memoryShare(p), Logger: p.Logger, Registerer: p.Registerer,
 		Declared: func(source string) []history.Field {
 			if source == history.Devices {

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -46,7 +47,7 @@ func (k *keeper) Flush(ctx context.Context, merge bool) error {
 // because one request between nodes may take only a moment. The next recorder gets the same ID too, and so
 // finds the receipt if its predecessor has done the work.
 func (k *keeper) delegate(ctx context.Context, request flushRequest) (added int64, err error) {
-	request.ID = rand.Text()
+	request.ID = cmp.Or(request.ID, rand.Text())
 	for seen := time.Now(); time.Since(seen) < takeoverWait; {
 		if k.recording() {
 			if added, err := k.flushHere(ctx, &request); !errors.Is(err, errHandedOver) {
@@ -92,7 +93,11 @@ func (k *keeper) tryFlush(ctx context.Context, r *flushRequest) (added int64, er
 	case err != nil:
 		return 0, err
 	case r.Staged != nil:
-		return k.recorder.Adopt(ctx, r.ID, *r.Staged, recorder.Origin{Import: r.Import, Created: k.created})
+		return k.recorder.Adopt(ctx, r.ID, *r.Staged, recorder.Origin{Import: r.Import, Created: k.created, Patience: r.Patience, Continues: r.Continues})
+	case r.Abandon:
+		return k.recorder.Abandon(ctx, r.ID, k.changes.Drop)
+	case r.Overdue:
+		return k.recorder.UndoOverdue(ctx, r.ID, r.Undo)
 	case r.GiveUp != nil:
 		return 0, k.giveUp(ctx, r.GiveUp)
 	case r.Undo != "":

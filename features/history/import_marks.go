@@ -2,10 +2,12 @@ package history
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/gemello/gemello/actors/partition/marks"
 	"github.com/gemello/gemello/actors/streams/catalog"
+	"github.com/gemello/gemello/features/history/corrections"
 	"github.com/gemello/gemello/features/history/recorder"
 	"github.com/gemello/gemello/features/history/witness"
 	"github.com/gemello/gemello/hub"
@@ -23,8 +25,16 @@ func importReaders(p *hub.Parts) ([]catalog.Repairable, error) {
 }
 
 // announceImport implements [recorder.Options.Announce].
-func (k *keeper) announceImport(ctx context.Context, imported int64, spans []recorder.DeviceSpan) error {
-	shared := k.p.Actors.SharedSettings()
+func (k *keeper) announceImport(ctx context.Context, request string, imported int64, spans []recorder.DeviceSpan) error {
+	if err := markImport(ctx, k.p, imported, spans); err != nil {
+		return err
+	}
+	return k.changes.End(ctx, corrections.Change{ID: request})
+}
+
+// markImport starts the repairs for the readings that an import has added or removed at a time.
+func markImport(ctx context.Context, p *hub.Parts, imported int64, spans []recorder.DeviceSpan) error {
+	shared := p.Actors.SharedSettings()
 	if err := shared.CatchUp(ctx); err != nil {
 		return err
 	}
@@ -36,7 +46,14 @@ func (k *keeper) announceImport(ctx context.Context, imported int64, spans []rec
 	if err != nil {
 		return err
 	}
-	return appendMarks(ctx, k.p, imported, spans)
+	return appendMarks(ctx, p, imported, spans)
+}
+
+func spansOf(im *corrections.Import) (spans []recorder.DeviceSpan) {
+	for _, id := range slices.Sorted(maps.Keys(im.Readings)) {
+		spans = append(spans, recorder.DeviceSpan{Device: id, Span: im.Readings[id].Span()})
+	}
+	return spans
 }
 
 // appendMarks starts the repairs for readings that were added or changed at a time.
@@ -45,12 +62,12 @@ func appendMarks(ctx context.Context, p *hub.Parts, at int64, spans []recorder.D
 	if err != nil {
 		return err
 	}
+
+	var list []marks.Mark
 	for i := range readers {
-		if err := p.Actors.Catalog.AppendMarks(ctx, marksOf(&readers[i], at, spans)); err != nil {
-			return err
-		}
+		list = append(list, marksOf(&readers[i], at, spans)...)
 	}
-	return nil
+	return publishMarks(ctx, p, list)
 }
 
 // marksOf returns the marks for some readings that were added or changed at a time. Those that are older than the

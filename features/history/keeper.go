@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/lead"
+	"github.com/gemello/gemello/features/history/corrections"
 	"github.com/gemello/gemello/features/history/deletions"
 	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/features/history/recorder"
@@ -44,6 +45,7 @@ type keeper struct {
 	topics   *topics.Registry
 	mirrors  *topics.Mirrors
 	deleted  *deletions.Store
+	changes  *corrections.Store
 	recorder *recorder.Recorder
 	sharing  *sharing.Watch // nil if the node is alone
 	metrics  *metrics

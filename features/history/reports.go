@@ -3,6 +3,7 @@ package history
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/features/history/recorder"
@@ -26,8 +27,14 @@ type flushRequest struct {
 	// Staged, if it is set, asks for the rows of an import to be added, instead of those of the log.
 	Staged *manifest.File `json:"staged,omitempty"`
 	Import history.Import `json:"import,omitzero"`
-	// Undo, if it is set, is the ID of an import whose rows are to be removed.
-	Undo string `json:"undo,omitempty"`
+	// Patience and Continues are those of [recorder.Origin].
+	Patience  time.Duration `json:"patience,omitempty"`
+	Continues bool          `json:"continues,omitempty"`
+	// Undo, if it is set, is the ID of an import whose rows are to be removed, or with Overdue, only if it is overdue.
+	Undo    string `json:"undo,omitempty"`
+	Overdue bool   `json:"overdue,omitempty"`
+	// Abandon drops the change with the ID, unless its rows have been committed.
+	Abandon bool `json:"abandon,omitempty"`
 	// GiveUp, if it is set, is to be taken out of the history.
 	GiveUp *lostFile `json:"giveUp,omitempty"`
 }
@@ -64,8 +71,13 @@ func calls(node string, k *keeper) nodecall.Router {
 func (k *keeper) answer(flush *flushRequest) report {
 	r := k.report()
 	if flush != nil && r.Recording {
+		job := flush.ID
+		if flush.Abandon { // the job that has failed has the same ID
+			job += "/abandon"
+		}
+
 		var err error
-		r.Flushed, r.Added, err = k.flushes.await(flush.ID, func(ctx context.Context) (int64, error) { return k.flushHere(ctx, flush) })
+		r.Flushed, r.Added, err = k.flushes.await(job, func(ctx context.Context) (int64, error) { return k.flushHere(ctx, flush) })
 		if err != nil {
 			r.FlushError, r.NoRoom = err.Error(), errors.Is(err, recorder.ErrNoRoom)
 		}

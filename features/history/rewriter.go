@@ -118,8 +118,8 @@ func (w *rewriter) RepairAdvice(changed windows.Span) (list []string) {
 	for i := range all {
 		r := &all[i]
 		if !changed.IsZero() && r.Repair == 0 && slices.Contains(r.Sources, history.Devices) {
-			list = append(list, fmt.Sprintf("pipeline %s may have rows from the old readings that it does not repair by itself; to correct them, run 'gemello pipeline repair %[1]s --from %s'",
-				r.Name, oldest.UTC().Format(time.RFC3339)))
+			list = append(list, fmt.Sprintf("pipeline %s may have rows from the old readings that it does not repair by itself; to correct them, run '%s'",
+				r.Name, repairFrom(r.Name, oldest)))
 		}
 	}
 	return append(list, w.p.Actors.Catalog.BeyondRepair()...)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/gemello/gemello/actors/backup"
 	"github.com/gemello/gemello/actors/lead"
+	"github.com/gemello/gemello/actors/partition/marks"
 	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/api"
@@ -31,6 +32,8 @@ type Needs struct {
 	Types func() pastsql.Types
 	// Corrections returns the voids and corrections of a device.
 	Corrections func(deviceID string) []remark.Correction
+	// Unmarked is [follower.Options.Unmarked].
+	Unmarked func() []marks.Dated
 }
 
 // Exports is what the feature offers to other features. The feature fills it in each time it opens.
@@ -44,7 +47,7 @@ func (e *Exports) Doubts(ctx context.Context, topic string) (doubts.Table, error
 	if e.doubts == nil {
 		return doubts.Table{}, nil
 	}
-	return e.doubts.Of(ctx, topic)
+	return e.doubts.Latest(ctx, topic)
 }
 
 // SoFar implements [pastsql.SoFar]. An edge gateway has no open rows.
@@ -129,7 +132,9 @@ func options(p *hub.Parts, needs Needs) leader.Options {
 			return recompute.Compile(d, known)
 		},
 		Compute: joiner{settings: p.Actors.SharedSettings(), tables: p.Actors.Catalog.Tables}.compute,
-		Doubts:  follower.New(follower.Options{Log: p.Log, Hub: p.Config.Hub, Settings: p.Actors.SharedSettings(), Now: p.Past.Now, Logger: p.Logger}),
+		Doubts: follower.New(follower.Options{
+			Log: p.Log, Hub: p.Config.Hub, Settings: p.Actors.SharedSettings(), Unmarked: needs.Unmarked, Now: p.Past.Now, Logger: p.Logger,
+		}),
 		TypeUses: func(reads func(field string) bool) []pastsql.TypeUse {
 			if types := needs.Types(); types != nil {
 				return types.Uses(reads)

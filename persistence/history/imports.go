@@ -38,6 +38,8 @@ type Import struct {
 	Period Period `json:"period"`
 	// Shared says that another import has skipped some of its own rows, because this import had added them.
 	Shared bool `json:"shared,omitempty"`
+	// Due, unless it is 0, is when the hub undoes the import if no further request has come, in Unix milliseconds.
+	Due int64 `json:"due,omitempty"`
 }
 
 // Imports are in ascending order of their numbers.

@@ -27,6 +27,12 @@ type Mark struct {
 	Window windows.Tick
 }
 
+// Dated has marks with the time of their cause.
+type Dated struct {
+	At    windows.Tick
+	Marks []Mark
+}
+
 // KeyPrefix begins the key of each record with marks.
 const KeyPrefix = "m/"
 

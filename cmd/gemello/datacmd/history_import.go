@@ -26,6 +26,7 @@ import (
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/internal/printable"
+	"github.com/gemello/gemello/internal/shellword"
 )
 
 const (
@@ -45,7 +46,7 @@ func newHistoryImportCmd(a *cli.App) *cobra.Command {
 			"With --raw, each row is a message, which the type's drivers read and convert. " +
 			"The command also reads what gemello history writes.\n\n" +
 			"The readings correct the rows of pipelines with the setting repair. They reach no other pipeline, alarm or latest value, and are kept for history.keep from now. " +
-			"A reading that was imported before is skipped, so you can repeat an import that was interrupted.\n\n" +
+			"A reading that was imported before is skipped, so you can repeat an import. If an import is interrupted, the hub undoes it within about a minute.\n\n" +
 			"The command reads the whole file first. If a line is wrong or ambiguous, it names the line and imports nothing. " +
 			"Check a new kind of file with --dry-run. gemello history imports lists the imports, and can undo one.",
 		Example: "gemello history import readings.parquet\n" +
@@ -90,7 +91,7 @@ func newHistoryImportCmd(a *cli.App) *cobra.Command {
 			}
 			if err := batch.Send(filepath.Base(name), *dryRun, result, post); err != nil {
 				if done := result.Added + result.Skipped; done > 0 {
-					return fmt.Errorf("the import of %s stopped after %d of %d readings, and continues if you repeat the command: %w", name, done, result.Readings, err)
+					return fmt.Errorf("the import of %s stopped after %d of %d readings, and continues if you repeat the command; otherwise, the hub undoes it: %w", name, done, result.Readings, err)
 				}
 				return fmt.Errorf("cannot import %s: %w", name, err)
 			}
@@ -193,7 +194,8 @@ func printImport(f *cli.AdminFlags, r *editapi.FileImported, dryRun bool) error 
 		fmt.Fprintln(f.App.Stdout, "rows with the same time stay separate readings, so an expression of two rows' values is NULL; in a query, group by deviceId and $time")
 	}
 	if im := r.Import; im != nil {
-		fmt.Fprintf(f.App.Stdout, "the readings expire on %s (history.keep); to remove them now, run: gemello history imports undo %s\n", im.Expires.Format(time.DateOnly), im.ID)
+		fmt.Fprintf(f.App.Stdout, "the readings expire on %s (history.keep); to remove them now, run: %s\n",
+			im.Expires.Format(time.DateOnly), shellword.Gemello("history", "imports", "undo", im.ID))
 	}
 	if r.OlderThanDevice > 0 && dryRun {
 		fmt.Fprintf(f.App.Stdout, "limited users who see a device will also see its readings that are older than the device (%d in the file)\n", r.OlderThanDevice)

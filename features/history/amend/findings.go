@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/history/corrections"
 	"github.com/gemello/gemello/features/history/measured"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/windows"
@@ -111,8 +112,8 @@ func (f *findings) narrow(c *corrections.Chooser) error {
 func (f *findings) checkOneReading(c *corrections.Chooser) error {
 	for i, found := range f.fields {
 		if found.isAmbiguous && len(c.Where) == 0 {
-			return fmt.Errorf("%w: several readings of that time have the field %.64q, so nothing was changed; choose one by a value that it was sent with, as in --where %.64s=%.64s",
-				device.ErrArgument, c.Fields[i].Name, c.Fields[i].Name, found.value)
+			return fmt.Errorf("%w: several readings of that time have the field %.64q, so nothing was changed; choose one by a value that it was sent with, as in %s",
+				device.ErrArgument, c.Fields[i].Name, shellword.Command{"--where", fmt.Sprintf("%.64s=%.64s", c.Fields[i].Name, found.value)})
 		}
 
 		// If each message has one of the fields, adding the others would count them twice.
@@ -139,8 +140,8 @@ func (s *Service) checkFields(ctx context.Context, c *corrections.Chooser, found
 
 		switch was := found.fields[i]; {
 		case !was.isPresent:
-			return fmt.Errorf("%w: no reading of that time has the field %.64q, so nothing was changed; 'gemello history %s --by measured' shows the readings",
-				device.ErrArgument, f.Name, found.sample.Key)
+			return fmt.Errorf(`%w: no reading of that time has the field %.64q, so nothing was changed; "%s" shows the readings`,
+				device.ErrArgument, f.Name, showReadings(string(found.sample.Key)))
 		case f.Value != nil && isNumber(was.value) && !isNumber(f.Value):
 			return fmt.Errorf("%w: the field %.64q has a number, but %.64s is none; write a number such as 0.5, without a unit", device.ErrArgument, f.Name, f.Value)
 		}

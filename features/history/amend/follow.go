@@ -16,7 +16,7 @@ import (
 
 const (
 	roundInterval = 5 * time.Second
-	// leftBehind is the age from which the leader announces a change. A backdated tag must have been stored or
+	// leftBehind is the age from which the leader takes over a change. A backdated tag must have been stored or
 	// refused by then, so it is longer than a request to a partition can take.
 	leftBehind = 40 * time.Second
 	// The files follow once the owner has paused for fileAfterPause, or fileAtLatest after a change. A series of
@@ -27,9 +27,13 @@ const (
 	day            = 24 * time.Hour
 )
 
-// announceNow takes step 2 for a change that this node has just made. The change holds even if that fails.
+// announceNow takes the steps of a correction or a tag that this node has just stored. The change holds even if that fails.
 func (s *Service) announceNow(ctx context.Context, c corrections.Change) {
-	if err := s.announce(ctx, c); err != nil {
+	err := s.Trouble() // the marks would wait for free space until the request times out
+	if err == nil {
+		err = s.announce(ctx, c)
+	}
+	if err != nil {
 		s.Logger.Info("repairs and latest values will follow a correction later", "device", c.Device, "err", err)
 	}
 }
@@ -62,7 +66,7 @@ func (s *Service) Lead(ctx context.Context) {
 		}
 
 		if err != nil && !failing && ctx.Err() == nil {
-			s.Logger.Warn("cannot complete the corrections of the past; the hub keeps trying", "err", err)
+			s.Logger.Warn("cannot finish a change of the past; the hub keeps trying", "err", err)
 		}
 		failing = err != nil
 	}
@@ -71,22 +75,41 @@ func (s *Service) Lead(ctx context.Context) {
 // follow takes the steps that are due.
 func (s *Service) follow(ctx context.Context) error {
 	set, err := s.Store.Known()
-	age := func(c corrections.Change) time.Duration { return s.Now().Sub(timeOf(c.Time)).Abs() }
+	if err != nil {
+		return err
+	}
 
 	var unfiled []corrections.Change
 	for _, c := range set.Changes() {
 		switch {
 		case c.Announced:
 			unfiled = append(unfiled, c)
-		case age(c) >= leftBehind:
-			err = errors.Join(err, s.announce(ctx, c))
+		case s.isLeftBehind(c):
+			err = errors.Join(err, s.resume(ctx, c.ID))
 		}
 	}
+	err = errors.Join(err, s.undoOverdue(ctx, set.Changes()))
 
-	if len(unfiled) == 0 || (age(unfiled[len(unfiled)-1]) < fileAfterPause && age(unfiled[0]) < fileAtLatest) {
+	if len(unfiled) == 0 || (s.ageOf(unfiled[len(unfiled)-1]) < fileAfterPause && s.ageOf(unfiled[0]) < fileAtLatest) {
 		return err
 	}
 	return errors.Join(err, s.file(ctx, unfiled))
+}
+
+// resume takes the remaining steps of a change. It reads the change again, because its request may have just ended.
+func (s *Service) resume(ctx context.Context, id string) error {
+	set, err := s.Store.Load(ctx)
+	c, isStored := set.Change(id)
+
+	switch {
+	case !isStored || c.Announced:
+		return err
+	case c.IsErasure():
+		return s.resumeErasure(ctx, c)
+	case c.Import != nil:
+		return s.resumeImport(ctx, c)
+	}
+	return s.announce(ctx, c)
 }
 
 // FileNow makes the files follow all announced changes, without waiting for a pause. Only the history's leader may call it.
@@ -103,7 +126,7 @@ func (s *Service) FileNow(ctx context.Context) error {
 	return s.file(ctx, unfiled)
 }
 
-// file takes step 3, for one day of arrival at a time, because merges and imports wait meanwhile.
+// file replaces the files, for one day of arrival at a time, because merges and imports wait meanwhile.
 func (s *Service) file(ctx context.Context, changes []corrections.Change) error {
 	devicesOf := map[int64][]string{} // by the day's first millisecond
 	for _, c := range changes {

@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/latest"
 	"github.com/gemello/gemello/features/history/corrections"
+	"github.com/gemello/gemello/features/history/deletions"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/windows"
@@ -30,6 +31,9 @@ type rig struct {
 	rows   []history.Row
 	latest latest.Values
 
+	trouble, forgetErr error
+	audited            []device.SettingChange
+
 	markErr error
 	marked  int
 	filed   []windows.Span
@@ -44,7 +48,8 @@ func newRig(t *testing.T, bodies ...string) *rig {
 	}
 
 	r.Service = New(Options{
-		Store: corrections.NewStore(r), Reader: r, Fleet: fleet{rig: r}, Types: func() pastsql.Types { return nil },
+		Store: corrections.NewStore(r), Deleted: deletions.NewStore(r), Reader: r, Fleet: fleet{rig: r}, Types: func() pastsql.Types { return nil },
+		Trouble: func() error { return r.trouble }, Stamp: func() time.Time { return r.now },
 		Ready: func() error { return nil }, Advice: func(corrections.Change) []string { return nil },
 		Mark: func(context.Context, corrections.Change, TimesIn) error {
 			r.marked++
@@ -95,16 +100,23 @@ func (r *rig) Transact(_ context.Context, change func(map[string][]byte) ([]sett
 	entries, err := change(r.values)
 	for _, e := range entries {
 		r.values[e.Key], r.edits = e.Value, r.edits+1
+		if e.Value == nil {
+			delete(r.values, e.Key)
+		}
+		if e.Audit != nil {
+			r.audited = append(r.audited, *e.Audit)
+		}
 	}
 	return err
 }
 
 func (r *rig) Open(_ context.Context, _ string, f history.Filter) (*history.Snapshot, error) {
 	set, err := r.Store.Known()
+	deleted, _ := r.Deleted.Known()
 	s := &history.Snapshot{Close: func() {}}
 
 	for _, row := range r.rows {
-		if f.Arrived().HasMillis(row.Time) {
+		if f.Arrived().HasMillis(row.Time) && !deleted.Hides(row.Key, row.Time, 0) {
 			row.Readings, _ = set.Apply(&row)
 			s.Parts = append(s.Parts, part(row))
 		}
@@ -140,6 +152,13 @@ func (f fleet) Latest(context.Context, device.Ref) (latest.Report, error) {
 func (f fleet) CorrectLatest(_ context.Context, _ device.Ref, c *latest.Correction) error {
 	f.rig.latest = new(latest.Merger).Correct(f.rig.latest, 1, c)
 	return nil
+}
+
+func (f fleet) Forget(context.Context, string, device.Audit) (time.Time, bool, error) {
+	if f.rig.forgetErr == nil {
+		f.rig.latest = nil
+	}
+	return f.rig.now, true, f.rig.forgetErr
 }
 
 func (fleet) ExpireRemains(context.Context, time.Time) error { return nil }
@@ -209,7 +228,8 @@ func TestADeviceKeepsItsCorrectionsInOrderAcrossPages(t *testing.T) {
 	}
 	r.wantLatest(`{"a":100}`)
 
-	r.must(r.Store.Forget(t.Context(), "m1"))
+	_, err := r.Erase(t.Context(), "m1", device.Audit{})
+	r.must(err)
 	if left, _ := r.WithPrefix("history-c"); len(left) > 0 {
 		t.Errorf("an erasure has left %d settings", len(left))
 	}

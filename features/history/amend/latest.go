@@ -45,9 +45,15 @@ func (s *Service) correctLatest(ctx context.Context, deviceID string, c *correct
 		if err == nil {
 			err = s.correctSender(ctx, device.Ref{Device: deviceID, Module: module}, touched[module], c.Extent)
 		}
-		if errors.Is(err, device.ErrNotFound) || errors.Is(err, device.ErrModuleNotFound) {
-			err = nil
-		}
+		err = unlessGone(err)
+	}
+	return err
+}
+
+// unlessGone returns nil for the error of a sender that has been deleted, and so has no latest values.
+func unlessGone(err error) error {
+	if errors.Is(err, device.ErrNotFound) || errors.Is(err, device.ErrModuleNotFound) {
+		return nil
 	}
 	return err
 }

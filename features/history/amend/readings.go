@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/history/corrections"
 	"github.com/gemello/gemello/features/history/manifest"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/persistence/history"
 )
 
@@ -27,6 +28,9 @@ func (s *Service) Correct(ctx context.Context, deviceID string, q *Request, by d
 		return nil, err
 	}
 
+	if err := s.finishEarlier(ctx, corrections.Change{Device: deviceID}); err != nil {
+		return nil, err
+	}
 	if err := s.choose(ctx, deviceID, c); err != nil {
 		return nil, err
 	}
@@ -48,6 +52,7 @@ func (s *Service) Correct(ctx context.Context, deviceID string, q *Request, by d
 	}
 
 	c.ID, out.Correction.ID = change.ID, change.ID
+	defer s.working.add(change.ID)()
 	if err := s.Store.Add(ctx, change, auditOf(out.Correction.Action, out.Correction, by)); err != nil {
 		return nil, err
 	}
@@ -71,6 +76,8 @@ func (s *Service) Undo(ctx context.Context, id string, by device.Audit) (*Result
 
 	change := corrections.Change{ID: manifest.RandomID(), Device: deviceID, Time: s.Now().UnixMilli(), Correction: c}
 	out := &Result{Correction: listed(deviceID, c), Readings: c.Readings, Notes: s.Advice(change)}
+
+	defer s.working.add(change.ID)()
 	if err := s.Store.Undo(ctx, change, auditOf(actionUndo, out.Correction, by)); err != nil {
 		return nil, err
 	}
@@ -131,7 +138,11 @@ func (s *Service) errNoReadings(ctx context.Context, deviceID string, c *correct
 	if _, err := s.Fleet.Twin(ctx, device.Ref{Device: deviceID}); errors.Is(err, device.ErrNotFound) {
 		return fmt.Errorf("nothing was changed: %s, and no device has that ID; check the spelling%.0w", cause, device.ErrNoObject)
 	}
-	return fmt.Errorf("nothing was changed: %s; 'gemello history %s --by measured' shows its readings%.0w", cause, deviceID, device.ErrNoObject)
+	return fmt.Errorf(`nothing was changed: %s; "%s" shows its readings%.0w`, cause, showReadings(deviceID), device.ErrNoObject)
+}
+
+func showReadings(deviceID string) shellword.Command {
+	return shellword.Gemello("history").Operands(deviceID).With("--by", "measured")
 }
 
 // compare counts the readings that a new correction changes.
@@ -167,8 +178,8 @@ func (s *Service) compare(ctx context.Context, deviceID string, c *corrections.C
 	})
 
 	if err == nil && out.Readings == 0 {
-		err = fmt.Errorf("nothing was changed, because the readings are already like that; 'gemello history corrections --device %s' lists the corrections%.0w",
-			deviceID, rest.ErrConflict)
+		err = fmt.Errorf(`nothing was changed, because the readings are already like that; "%s" lists the corrections%.0w`,
+			shellword.Gemello("history", "corrections", "--device", deviceID), rest.ErrConflict)
 	}
 	return out, err
 }

@@ -2,6 +2,7 @@ package amend
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/latest"
 	"github.com/gemello/gemello/features/history/corrections"
+	"github.com/gemello/gemello/features/history/deletions"
 	"github.com/gemello/gemello/features/history/reader"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/persistence/history"
@@ -25,17 +27,24 @@ type Fleet interface {
 	ExpireRemains(ctx context.Context, before time.Time) error
 	Latest(context.Context, device.Ref) (latest.Report, error)
 	CorrectLatest(context.Context, device.Ref, *latest.Correction) error
+	Forget(ctx context.Context, deviceID string, by device.Audit) (at time.Time, exists bool, _ error)
 }
 
-// Options configure a [Service]. All fields but Types, File and Registerer are required.
+// Options configure a [Service]. All fields but Recorder, File and Registerer are required.
 type Options struct {
-	Store  *corrections.Store
-	Reader history.Reader // hides deleted rows, and applies the corrections
-	Fleet  Fleet
-	Types  func() pastsql.Types // may return nil
+	Store    *corrections.Store
+	Deleted  *deletions.Store
+	Reader   history.Reader // hides deleted rows, and applies the corrections
+	Fleet    Fleet
+	Types    func() pastsql.Types // may return nil
+	Recorder Recorder             // nil without a history
+	// IsAlone says that the hub has no other node.
+	IsAlone bool
 
 	// Ready fails until all nodes know corrections.
 	Ready func() error
+	// Trouble returns why the node cannot write to its disk, or nil if it can.
+	Trouble func() error
 	// Mark starts the repairs for a change, and Advice names the pipelines that will not follow it.
 	Mark   func(context.Context, corrections.Change, TimesIn) error
 	Advice func(corrections.Change) []string
@@ -43,25 +52,32 @@ type Options struct {
 	File func(ctx context.Context, devices []string, arrived windows.Span) error
 	// Keeps returns how long the hub keeps readings.
 	Keeps func(context.Context) (time.Duration, error)
+	// Imported returns the times of all readings that were ever imported.
+	Imported func() windows.Span
 
-	Now        func() time.Time // the clock that gives messages their arrival times
+	// Stamp returns the arrival time that the log would give a message now. Now is never behind it.
+	Stamp      func() time.Time
+	Now        func() time.Time
 	Logger     *slog.Logger
 	Registerer prometheus.Registerer
 }
 
 // Service changes the past. It is safe for concurrent use.
 //
-// # Steps
+// Each change of the past has one life cycle:
 //
-//  1. Any node stores the correction together with a [corrections.Change]. Queries follow at once.
-//  2. The same node announces the change: it marks the windows for repairs, and corrects the latest values.
-//  3. The leader of the history replaces the files, and removes the change.
+//  1. Any node stores a [corrections.Change], before or together with the first effect. From then on, every node
+//     treats the affected rows as pending.
+//  2. The same node takes the change's steps, which include the marks for repairs, and ends the change.
+//  3. The leader of the history takes the steps that a node has left behind. Each step can be repeated.
 //
-// A backdated tag is stored by its device's partition, so its change is stored before that, and has no step 3.
-// The leader repeats step 2 for a change that its node has left behind. Each step can be repeated.
+// A correction is stored together with its change, and queries follow at once. Its steps mark the windows and correct
+// the latest values, and it ends only when the leader has replaced the files. A backdated tag is stored by its device's
+// partition, and then marks the windows. See erase.go and imports.go for the other changes.
 type Service struct {
 	Options
-	made *prometheus.CounterVec
+	made    *prometheus.CounterVec
+	working working
 }
 
 // New returns a service. It does no I/O.
@@ -76,7 +92,7 @@ func New(o Options) *Service {
 	}
 
 	metrics.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "gemello_history_corrections_pending", Help: "Corrections that repairs, latest values or the history's files have yet to follow.",
+		Name: "gemello_history_corrections_pending", Help: "Corrections, deletions and imports that repairs, latest values or the history's files have yet to follow.",
 	}, func() float64 {
 		set, _ := o.Store.Known() // queries report the error
 		return float64(len(set.Changes()))
@@ -86,6 +102,17 @@ func New(o Options) *Service {
 
 // The actions in the metrics, in the audit trail and in the list of corrections.
 const actionVoid, actionCorrect, actionUndo, actionBackdate = "void", "correct", "undo", "backdate"
+
+// begin stores a change whose steps need the log. It refuses one that would only wait for free space.
+func (s *Service) begin(ctx context.Context, c corrections.Change) error {
+	if err := s.Trouble(); err != nil {
+		return fmt.Errorf("nothing was changed: %w%.0w", err, device.ErrUnavailable)
+	}
+	if err := s.finishEarlier(ctx, c); err != nil {
+		return err
+	}
+	return s.Store.Begin(ctx, c)
+}
 
 // eachRow visits the rows of a device that a filter selects, in the order of their arrival.
 func (s *Service) eachRow(ctx context.Context, deviceID string, f history.Filter, visit func(*history.Row) error) error {

@@ -37,7 +37,9 @@ func (s *Service) Backdate(ctx context.Context, c device.TwinChange, q *Backdati
 	if err != nil {
 		return nil, err
 	}
-	if err := s.Store.Begin(ctx, change); err != nil {
+
+	defer s.working.add(change.ID)()
+	if err := s.begin(ctx, change); err != nil {
 		return nil, err
 	}
 

@@ -5,5 +5,6 @@
 // the driver's readings along, so the function can be applied again after an undo or a reread.
 //
 // A [Chooser] makes a correction of a request, a [Store] keeps the corrections in the hub's settings, and a [Change]
-// says what still has to follow one of them. Package amend does that work.
+// says what still has to follow one of them, or any other change of the past.
+// Package amend does that work.
 package corrections

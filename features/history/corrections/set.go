@@ -11,23 +11,6 @@ import (
 	"github.com/gemello/gemello/windows"
 )
 
-// Change says that readings or tags of a device have changed, and that something has yet to follow. It is stored
-// together with a correction or its undo, and before a backdated tag, so a crash cannot lose that work.
-type Change struct {
-	ID     string `json:"-"`
-	Device string `json:"device"`
-	Time   int64  `json:"time"` // in Unix milliseconds
-
-	// Correction is the correction that was made or undone, or nil.
-	Correction *Correction `json:"correction,omitempty"`
-	// Tags were backdated for the event times in Period.
-	Tags   []string       `json:"tags,omitempty"`
-	Period history.Period `json:"period,omitzero"`
-
-	// Announced says that repairs and latest values have followed, so only the files are left.
-	Announced bool `json:"announced,omitempty"`
-}
-
 // Set is an immutable set of all corrections and changes. The zero value is empty.
 type Set struct {
 	devices map[string]*pages

@@ -22,6 +22,8 @@ const (
 	pagePrefix   = device.SettingHistoryCorrected // + device ID + / + the number of the page
 	changePrefix = "history-change/"              // + the change's ID
 	version      = 1
+	// editVersion is that of an erasure or an import, which an earlier release would take for a change of tags.
+	editVersion = 2
 )
 
 // The limits. Every node holds the settings in memory.
@@ -78,7 +80,7 @@ func indexPages(values map[string][]byte, previous map[string]*pages) map[string
 func decodeChanges(values map[string][]byte, _ decodedChanges) (d decodedChanges) {
 	for key, value := range values {
 		c := storedChange{Change: Change{ID: key[len(changePrefix):]}}
-		if json.Unmarshal(value, &c) != nil || c.Version != version {
+		if json.Unmarshal(value, &c) != nil || (c.Version != version && c.Version != editVersion) {
 			return decodedChanges{err: errUnreadable(key)}
 		}
 		d.list = append(d.list, c.Change)
@@ -239,63 +241,6 @@ func (s *Store) Expire(ctx context.Context, before int64) error {
 	}
 }
 
-// Forget removes the corrections of a device whose history has been deleted, because they have some of its values.
-func (s *Store) Forget(ctx context.Context, deviceID string) error {
-	forgotten := func(set Set) (entries []settings.Entry, _ error) {
-		if p := set.devices[deviceID]; p != nil {
-			for _, key := range p.keys {
-				entries = append(entries, settings.Entry{Key: key})
-			}
-		}
-
-		// Rows may still have counted the readings that such a change is about, so it stays until it is announced.
-		for _, c := range set.changes {
-			if c.Device == deviceID && c.Announced {
-				entries = append(entries, settings.Entry{Key: changePrefix + c.ID})
-			}
-		}
-		return entries, nil
-	}
-
-	set, err := s.Known()
-	if entries, _ := forgotten(set); len(entries) == 0 {
-		return err
-	}
-	return s.transact(ctx, forgotten)
-}
-
-// Begin stores a change of tags.
-func (s *Store) Begin(ctx context.Context, c Change) error {
-	return s.transact(ctx, func(Set) ([]settings.Entry, error) { return []settings.Entry{changeEntry(c)}, nil })
-}
-
-// Announced notes that only the files have yet to follow a change.
-func (s *Store) Announced(ctx context.Context, c Change) error {
-	return s.transact(ctx, func(set Set) ([]settings.Entry, error) {
-		if !slices.ContainsFunc(set.changes, func(other Change) bool { return other.ID == c.ID }) {
-			return nil, nil // the leader was faster
-		}
-
-		c.Announced, c.Correction = true, &Correction{Extent: c.Correction.Extent}
-		return []settings.Entry{changeEntry(c)}, nil
-	})
-}
-
-// End removes changes that everything has followed.
-func (s *Store) End(ctx context.Context, done ...Change) error {
-	for some := range slices.Chunk(done, maxEntries) {
-		entries := []settings.Entry{deletions.Edited()}
-		for _, c := range some {
-			entries = append(entries, settings.Entry{Key: changePrefix + c.ID})
-		}
-
-		if err := s.transact(ctx, func(Set) ([]settings.Entry, error) { return entries, nil }); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 func pageKey(deviceID string, number int) string {
 	return fmt.Sprintf("%s%s/%08d", pagePrefix, deviceID, number)
 }
@@ -305,8 +250,4 @@ func pageEntry(key string, list List, audit *device.SettingChange) settings.Entr
 		return settings.Entry{Key: key, Audit: audit}
 	}
 	return settings.Entry{Key: key, Value: rest.Marshal(storedPage{version, list}), Audit: audit}
-}
-
-func changeEntry(c Change) settings.Entry {
-	return settings.Entry{Key: changePrefix + c.ID, Value: rest.Marshal(storedChange{version, c})}
 }

@@ -21,6 +21,9 @@ const (
 	maxDropped = 5000
 )
 
+// ErrTooMany refuses the deletion of a further device.
+var ErrTooMany = fmt.Errorf("the hub already hides the past of %d devices, which is the limit; try again when the log's retention has deleted their messages%.0w", maxDeletions, device.ErrBusy)
+
 type stored struct {
 	Version int `json:"version"`
 	Deletion
@@ -81,38 +84,35 @@ func (s *Store) Load(ctx context.Context) (Set, error) {
 	return s.Known()
 }
 
-// Add hides the rows of a device up to a time in Unix milliseconds, and all of its imported rows. rows has the
-// times of those rows, or is nil if they are not known.
-func (s *Store) Add(ctx context.Context, id string, through int64, rows *Collector, by device.Audit) error {
-	return s.settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
-		d := decode(values)
-		if d.err != nil {
-			return nil, d.err
-		}
-		if len(d.set.list) >= maxDeletions && !d.set.Has(id) {
-			return nil, fmt.Errorf("the hub already hides the past of %d devices, which is the limit; try again when the log's retention has deleted their messages%.0w", maxDeletions, device.ErrBusy)
-		}
+// Hide returns the entries that hide the rows of a device up to a time in Unix milliseconds, and all of its imported
+// rows. values are the settings. rows has the times of those rows, or is nil if they are not known.
+func Hide(values map[string][]byte, id string, through int64, rows *Collector) ([]settings.Entry, error) {
+	d := decode(values)
+	if d.err != nil {
+		return nil, d.err
+	}
+	if len(d.set.list) >= maxDeletions && !d.set.Has(id) {
+		return nil, ErrTooMany
+	}
 
-		old := d.set.byDevice[id]
-		next := Deletion{Through: max(through, old.Through), Stamp: max(through, d.set.Stamp()+1)}
-		if rows != nil {
-			limit := maxSpans
-			if len(d.set.list) > manyDeletions {
-				limit = fewSpans
-			}
-			if d.set.Has(id) {
-				rows.addEarlier(old)
-			}
-			next.Times = rows.encode(limit)
+	old := d.set.byDevice[id]
+	next := Deletion{Through: max(through, old.Through), Stamp: max(through, d.set.Stamp()+1)}
+	if rows != nil {
+		limit := maxSpans
+		if len(d.set.list) > manyDeletions {
+			limit = fewSpans
 		}
+		if d.set.Has(id) {
+			rows.addEarlier(old)
+		}
+		next.Times = rows.encode(limit)
+	}
 
-		value, err := json.Marshal(stored{version, next})
-		audit := &device.SettingChange{Setting: prefix + id, Action: "delete", Object: "devices/" + id + "/history", Audit: by}
-		return []settings.Entry{{Key: prefix + id, Value: value, Audit: audit}, Edited()}, err
-	})
+	value, err := json.Marshal(stored{version, next})
+	return []settings.Entry{{Key: prefix + id, Value: value}, Edited()}, err
 }
 
-// NoteHidden stores [Deletion.Hidden] for the deletion up to a time, which [Store.Add] has stored before now.
+// NoteHidden stores [Deletion.Hidden] for the deletion up to a time, which was stored before now.
 func (s *Store) NoteHidden(ctx context.Context, id string, through, now int64) error {
 	return s.settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
 		var d stored

@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/actors/settings"
-	"github.com/gemello/gemello/device"
 )
 
 type memory struct {
@@ -44,7 +43,9 @@ func TestStampsGrowAlsoIfTheClockGoesBackAndDeletionsAreDropped(t *testing.T) {
 		}
 		return set
 	}
-	add := func(id string, through int64) Set { return load(s.Add(t.Context(), id, through, nil, device.Audit{})) }
+	add := func(id string, through int64) Set {
+		return load(m.Transact(t.Context(), func(values map[string][]byte) ([]settings.Entry, error) { return Hide(values, id, through, nil) }))
+	}
 	add("a", 1000)
 	edition := string(m.values[settings.HistoryEdited])
 	add("b", 900)

@@ -19,11 +19,15 @@ const maxSpans, fewSpans, manyDeletions = 256, 8, 2000
 
 // Collector finds the times of the rows that a deletion hides, so that only their windows are affected. The zero
 // value has no rows.
-type Collector struct{ arrived, measured spans }
+type Collector struct {
+	arrived, measured spans
+	newest            int64
+}
 
 // Add adds a row, which needs its time, its properties and its readings.
 func (c *Collector) Add(row *history.Row) {
 	c.arrived.add(history.Period{From: row.Time, To: row.Time + 1})
+	c.newest = max(c.newest, row.Time)
 
 	original := *row
 	original.Readings = device.Readings(row.Readings).Original() // a row may still have counted a voided reading
@@ -38,7 +42,10 @@ func (c *Collector) Add(row *history.Row) {
 }
 
 // IsEmpty reports whether no row has been added.
-func (c *Collector) IsEmpty() bool { return len(c.arrived) == 0 }
+func (c *Collector) IsEmpty() bool { return c.newest == 0 }
+
+// Newest returns the latest arrival of an added row, or 0.
+func (c *Collector) Newest() int64 { return c.newest }
 
 // addEarlier adds the times of an earlier deletion of the same device.
 func (c *Collector) addEarlier(d Deletion) {

@@ -323,7 +323,7 @@ func (b *Batch) Send(name string, dryRun bool, total *FileImported, post func(bo
 	head := fmt.Appendf(nil, `{"id":%q,"name":%s,"raw":%t,"dryRun":%t,"readings":[`, manifest.RandomID(), rest.Marshal(name), b.o.Raw, dryRun)
 
 	for next := 0; next < len(all); {
-		body, taken := fillRequest(head, all[next:])
+		body, taken := fillRequest(head, all[next:], total.Import != nil)
 		out, err := post(body, float64(next)/float64(len(all)))
 		if err != nil {
 			return err
@@ -337,7 +337,10 @@ func (b *Batch) Send(name string, dryRun bool, total *FileImported, post func(bo
 }
 
 // fillRequest completes a request with as many of the readings as it may have, and returns their number.
-func fillRequest(head []byte, readings []encodedReading) (body []byte, taken int) {
+func fillRequest(head []byte, readings []encodedReading, continues bool) (body []byte, taken int) {
+	const tail = `],"more":%t,"continues":%t}`
+	const room = MaxImportBytes - len(tail) - 2*len("false")
+
 	body = slices.Concat(head, readings[0].json)
 	days := 1
 	for taken = 1; taken < len(readings); taken++ {
@@ -345,10 +348,10 @@ func fillRequest(head []byte, readings []encodedReading) (body []byte, taken int
 		if next.time/dayMillis != readings[taken-1].time/dayMillis {
 			days++
 		}
-		if days > MaxImportDays || len(body)+len(next.json)+len(",]}") > MaxImportBytes {
+		if days > MaxImportDays || len(body)+len(next.json)+len(",") > room {
 			break
 		}
 		body = append(append(body, ','), next.json...)
 	}
-	return append(body, "]}"...), taken
+	return fmt.Appendf(body, tail, taken < len(readings), continues), taken
 }

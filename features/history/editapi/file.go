@@ -63,10 +63,10 @@ func (h *handler) importFile(ctx context.Context, c *rest.Call) error {
 		if err := json.Unmarshal(body, &request); err != nil {
 			return Imported{}, err
 		}
-		return h.store(ctx, &request, c.Audit)
+		return h.store(ctx, &request, h.Now(), c.Audit)
 	})
 	if done := result.Added + result.Skipped; err != nil && done > 0 {
-		return fmt.Errorf("the import stopped after %d of %d readings, and continues if you import the file again: %w", done, result.Readings, err)
+		return fmt.Errorf("the import stopped after %d of %d readings, and continues if you import the file again; otherwise, the hub undoes it: %w", done, result.Readings, err)
 	} else if err != nil {
 		return err
 	}

@@ -38,6 +38,10 @@ const (
 type Import struct {
 	// ID joins several requests into one import. If it is empty, the node chooses an ID.
 	ID string `json:"id,omitempty"`
+	// More says that a further request follows. If it does not come, the hub undoes the import. Continues says that
+	// the response to an earlier request has listed the import, so the hub refuses this request after such an undo.
+	More      bool `json:"more,omitempty"`
+	Continues bool `json:"continues,omitempty"`
 	// Raw says that the readings are messages, which the drivers of their senders read.
 	Raw    bool `json:"raw,omitempty"`
 	DryRun bool `json:"dryRun,omitempty"`

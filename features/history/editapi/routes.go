@@ -9,8 +9,8 @@ import (
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/features/history/amend"
 	"github.com/gemello/gemello/features/history/manifest"
-	"github.com/gemello/gemello/features/history/rowfile"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/duration"
 	"github.com/gemello/gemello/internal/plural"
@@ -21,13 +21,12 @@ import (
 
 // Editor changes the history of a hub, from any of its nodes. Each method audits its change.
 type Editor interface {
-	// Import adds the rows that no earlier import has added, and returns their number. what describes the
-	// rows for the audit trail.
-	Import(ctx context.Context, rows *rowfile.Buffer, im history.Import, what string, by device.Audit) (added int64, err error)
+	// Import adds the rows that no earlier import has added, and returns their number.
+	Import(ctx context.Context, part *Part, by device.Audit) (added int64, err error)
 	// Imports returns the imports that can be undone, and for how long their rows are kept.
 	Imports(ctx context.Context) (_ history.Imports, keep time.Duration, _ error)
 	// Undo removes the rows of one of those imports, and returns their number.
-	Undo(ctx context.Context, id, what string, by device.Audit) (removed int64, err error)
+	Undo(ctx context.Context, im *history.Import, by device.Audit) (removed int64, err error)
 	// Sender implements [BatchOptions.LookUp].
 	Sender(ctx context.Context, ref device.Ref) (Sender, error)
 	// SetKeep changes how long the history keeps the messages of devices.
@@ -38,16 +37,22 @@ type Editor interface {
 	Delete(ctx context.Context, deviceID string, by device.Audit) (Deleted, error)
 }
 
-// Deleted is the response to a deletion.
-type Deleted struct {
-	DeviceID string `json:"deviceId"`
-	// Through is the arrival time up to which messages were deleted.
-	Through time.Time `json:"through"`
-	// Registered is false if no device has the ID now. The device may have been deleted, or the ID is wrong.
-	Registered bool `json:"registered"`
-	// HadMessages is true if the deletion has found messages of the device.
-	HadMessages bool `json:"hadMessages,omitempty"`
+// Part has the rows of one request of an import.
+type Part struct {
+	Import history.Import
+	Rows   []history.Row
+	What   string // describes the rows for the audit trail
+	// Patience is how long the hub waits for the next request before it undoes the import, or 0 after the last request.
+	Patience time.Duration
+	// Continues is [Import.Continues].
+	Continues bool
 }
+
+// minPatience is the least time for the next request of an import. A slow client gets more.
+const minPatience = 45 * time.Second
+
+// Deleted is the response to a deletion.
+type Deleted = amend.Erased
 
 // Imported is the response to an import.
 type Imported struct {
@@ -92,6 +97,7 @@ func Routes(o Options) []rest.Route {
 }
 
 func (h *handler) importReadings(ctx context.Context, c *rest.Call) error {
+	began := h.Now()
 	place, err := h.imports.Wait(ctx, share.FromContext(ctx), 1)
 	if err != nil {
 		return err
@@ -103,15 +109,15 @@ func (h *handler) importReadings(ctx context.Context, c *rest.Call) error {
 	}
 	ctx, cancel := h.Endless(c) // the import waits for a merge that is running
 	defer cancel()
-	out, err := h.store(ctx, &request, c.Audit)
+	out, err := h.store(ctx, &request, began, c.Audit)
 	if err != nil {
 		return err
 	}
 	return c.Reply(http.StatusOK, rest.Marshal(out))
 }
 
-// store adds the readings of one request to the history.
-func (h *handler) store(ctx context.Context, request *Import, by device.Audit) (out Imported, _ error) {
+// store adds the readings of one request to the history. began is when the request began to arrive.
+func (h *handler) store(ctx context.Context, request *Import, began time.Time, by device.Audit) (out Imported, _ error) {
 	rows, what, err := request.rows(h.Now())
 	if err != nil {
 		return out, fmt.Errorf("%w: %w", device.ErrArgument, err)
@@ -122,12 +128,14 @@ func (h *handler) store(ctx context.Context, request *Import, by device.Audit) (
 	if err != nil || request.DryRun {
 		return out, err
 	}
-	var buffer rowfile.Buffer
-	for i := range rows {
-		buffer.Add(&rows[i])
-	}
+
 	im := history.Import{ID: cmp.Or(request.ID, manifest.RandomID()), Name: fmt.Sprintf("%.100s", request.Name), Raw: request.Raw}
-	out.Added, err = h.Editor.Import(ctx, &buffer, im, what, by)
+	part := Part{Import: im, Rows: rows, What: what, Continues: request.Continues}
+	if request.More {
+		part.Patience = minPatience + 3*h.Now().Sub(began).Abs()
+	}
+
+	out.Added, err = h.Editor.Import(ctx, &part, by)
 	if err != nil {
 		return out, err
 	}
@@ -140,7 +148,7 @@ func (h *handler) store(ctx context.Context, request *Import, by device.Audit) (
 	}
 	out.Skipped = int64(len(rows)) - out.Added
 	if out.Added > 0 && out.Import == nil {
-		out.Warnings = append(out.Warnings, "this import is not listed, because the list of imports is full or a node has yet to be upgraded; "+
+		out.Warnings = append(out.Warnings, "this import is not listed, because the list of imports is full; "+
 			"it cannot be undone, and limited users see none of its readings that are older than their device")
 	}
 	return out, nil
@@ -231,7 +239,7 @@ func (h *handler) undo(ctx context.Context, c *rest.Call) error {
 	}
 
 	var out Undone
-	out.Removed, err = h.Editor.Undo(ctx, im.ID, fmt.Sprintf("history/imports/%s (%q)", im.ID, im.Name), c.Audit)
+	out.Removed, err = h.Editor.Undo(ctx, im, c.Audit)
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/features/history/rowfile"
@@ -77,6 +78,10 @@ type Origin struct {
 	history.Import
 	// Created returns when the present device with an ID was created, or 0. It is required with an ID.
 	Created func(ctx context.Context, deviceID string) (int64, error)
+	// Patience is how long the import waits for its next request, or 0 if this request is the last. Continues says that
+	// an earlier request has added rows, so the import must still exist.
+	Patience  time.Duration
+	Continues bool
 }
 
 // Adopt takes step 2 of an import, on the node that records. It returns how many rows were new.
@@ -88,6 +93,13 @@ func (r *Recorder) Adopt(ctx context.Context, request string, staged manifest.Fi
 	}
 	return r.edit(ctx, request, func(ctx context.Context, s *session, e *importEdit) (int64, error) {
 		defer s.release(staged)
+		if err := e.checkWanted(); err != nil {
+			return 0, err
+		}
+		if from.Continues && e.imports.Find(from.ID) == nil {
+			return 0, errUndone
+		}
+
 		spans, all, err := s.spansOf(ctx, staged)
 		if err != nil {
 			return 0, err
@@ -207,6 +219,7 @@ func (s *session) adopt(ctx context.Context, staged manifest.File, from Origin, 
 			earlier[f.Day] = append(earlier[f.Day], f)
 		}
 	}
+	e.await(im, im.Number > current.LastImport, from.Patience)
 	if added = int64(len(fresh)); added == 0 {
 		return 0, s.commit(ctx, e.apply) // earlier imports are now shared
 	}

@@ -49,7 +49,13 @@ func (s *session) announceLeftover(ctx context.Context) error {
 }
 
 func (s *session) announce(ctx context.Context, imported int64, spans []DeviceSpan) error {
-	if err := s.o.Announce(ctx, imported, spans); err != nil {
+	// No edit begins before the previous one has been announced, so the last receipt is the right one.
+	var request string
+	if current, _ := s.manifests(); len(current.Receipts) > 0 {
+		request = current.Receipts[len(current.Receipts)-1].Request
+	}
+
+	if err := s.o.Announce(ctx, request, imported, spans); err != nil {
 		return fmt.Errorf("the imported readings have changed, but the hub cannot start their repairs yet, and keeps trying: %w", err)
 	}
 	if current, _ := s.manifests(); current.Unannounced.IsZero() {

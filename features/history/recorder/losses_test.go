@@ -110,7 +110,7 @@ func TestAnImportIsAnnouncedAfterItsCommitAlsoAcrossACrash(t *testing.T) {
 	var got []string
 	var failure error
 	announcing := func(o *Options) {
-		o.Announce = func(ctx context.Context, _ int64, spans []DeviceSpan) error {
+		o.Announce = func(ctx context.Context, _ string, _ int64, spans []DeviceSpan) error {
 			s := n.open(history.Devices, allTime)
 			defer s.Close()
 			visible, err := bodies(ctx, s)

@@ -56,7 +56,9 @@ type Options struct {
 	Facts func(ctx context.Context, source string) (witness.Facts, error)
 	// Announce is called at least once for each import, when the readers of all nodes can see its rows. imported is
 	// the time of the import. Announce may be nil.
-	Announce func(ctx context.Context, imported int64, spans []DeviceSpan) error
+	Announce func(ctx context.Context, request string, imported int64, spans []DeviceSpan) error
+	// IsWanted reports false for a request that has been abandoned: see [Recorder.Abandon]. It may be nil.
+	IsWanted func(request string) bool
 	// Overlay corrects the messages that were read again before the history began. It may be nil.
 	Overlay history.Overlay
 	// MaxBytes limits the files of all sources together; 0 is no limit.

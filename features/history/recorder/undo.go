@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/features/history/measured"
@@ -14,12 +15,25 @@ import (
 // Unlike expiry, it records no loss, because repairs must compute their windows without those rows.
 // A request can be repeated, as with [Recorder.Adopt].
 func (r *Recorder) Undo(ctx context.Context, request, id string) (removed int64, err error) {
+	return r.undo(ctx, request, id, false)
+}
+
+// UndoOverdue is [Recorder.Undo], but removes nothing unless the import is still among [Recorder.Overdue].
+func (r *Recorder) UndoOverdue(ctx context.Context, request, id string) (removed int64, err error) {
+	return r.undo(ctx, request, id, true)
+}
+
+func (r *Recorder) undo(ctx context.Context, request, id string, onlyOverdue bool) (removed int64, err error) {
 	return r.edit(ctx, request, func(ctx context.Context, s *session, e *importEdit) (int64, error) {
 		current, _ := s.manifests()
 		im := current.Imports.Find(id)
-		if im == nil {
+		if im == nil || (onlyOverdue && !s.isOverdue(*im)) {
 			return 0, nil
 		}
+		if err := e.checkWanted(); err != nil {
+			return 0, err
+		}
+
 		for _, f := range current.Files {
 			if !f.MayHaveImport(im) {
 				continue
@@ -46,6 +60,9 @@ type importEdit struct {
 	receipt          manifest.Receipt
 	removed          int64
 	removedSpans     map[string]DeviceSpan // by device
+
+	awaiting string // the import that waits for its next request, if any
+	patience time.Duration
 }
 
 // remove takes the rows for which drop returns true out of a file. drop may see a row twice, and must keep
@@ -79,6 +96,10 @@ func (e *importEdit) apply(m *manifest.Manifest) {
 	m.Files = append(m.Files, e.written...)
 	for _, f := range e.retired {
 		m.Retire(f)
+	}
+	if im := e.imports.Find(e.awaiting); im != nil {
+		now, _ := e.s.clock()
+		im.Due = now + e.patience.Milliseconds()
 	}
 	m.Imports = e.imports
 	if n := len(m.Imports); n > 0 {

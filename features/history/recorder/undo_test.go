@@ -15,7 +15,7 @@ import (
 
 // as sets the origin of the next imports. All devices were created at the same time.
 func (r *editRig) as(id string, raw bool, created time.Time) *editRig {
-	r.origin = Origin{history.Import{ID: id, Raw: raw}, func(context.Context, string) (int64, error) { return created.UnixMilli(), nil }}
+	r.origin = Origin{Import: history.Import{ID: id, Raw: raw}, Created: func(context.Context, string) (int64, error) { return created.UnixMilli(), nil }}
 	return r
 }
 
@@ -93,7 +93,7 @@ func TestAnUndoIsAnnouncedAfterACrash(t *testing.T) {
 	var failure error
 	var last []DeviceSpan
 	announcing := func(o *Options) {
-		o.Announce = func(_ context.Context, _ int64, spans []DeviceSpan) error {
+		o.Announce = func(_ context.Context, _ string, _ int64, spans []DeviceSpan) error {
 			last = spans
 			return failure
 		}

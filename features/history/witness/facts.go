@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/persistence/history"
@@ -122,3 +123,6 @@ func (s Store) keepOnly(ctx context.Context, sources []string) error {
 	}
 	return s.Settings.Put(ctx, unused...)
 }
+
+// ChangedAt returns when the facts of a source were last written.
+func (s Store) ChangedAt(source string) time.Time { return s.Settings.ChangedAt(prefix + source) }

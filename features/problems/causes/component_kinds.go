@@ -91,6 +91,7 @@ func kindOfSingle(c *api.Component) (_ kind, ok bool) {
 		"pipeline state": {code: stateLost, severity: warning.Major},
 		"alarms":         {code: "alarmsDelayed", severity: warning.Major, follows: noLog()},
 		"history":        {code: historyFailing, severity: warning.Major, follows: noLog()},
+		"changes":        {code: "changeUnfinished", severity: warning.Major},
 		"mqtt broker":    {code: "brokerFailing", severity: warning.Major, follows: noLog()},
 		"backup":         {code: "backupFailing", severity: warning.Major},
 		"sensors":        {code: "sensorsUnreached", severity: warning.Major, adviceInCause: true},

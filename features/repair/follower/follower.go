@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/gemello/gemello/actors/partition/marks"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/repair/graph"
@@ -34,6 +35,8 @@ type Options struct {
 	Log      *eventlog.Log
 	Hub      string
 	Settings *settings.Settings
+	// Unmarked returns the marks that the stored changes of the past have yet to write. It depends only on the settings.
+	Unmarked func() []marks.Dated
 	Now      func() time.Time // follows the log's clock
 	Logger   *slog.Logger
 }
@@ -46,10 +49,11 @@ type Follower struct {
 
 	// mu guards the following. It is never held during I/O.
 	mu       sync.Mutex
-	records  map[string]*record // the tables and ledgers by their keys
+	records  map[string]*record // the tables, ledgers and unmerged marks by their keys
 	position int64              // the offset of the next record
 	loaded   bool               // the follower has had all records that the topic had at its start
 	moved    chan struct{}      // is closed when position or loaded changes
+	caughtUp uint64             // the version of the settings whose changes of the past have all their marks in records
 	view     *view              // nil after a change of the records
 }
 
@@ -98,11 +102,11 @@ func (f *Follower) follow(ctx context.Context) error {
 	// A tombstone may have expired since the last attempt, so each attempt reads the whole topic. Queries keep the
 	// earlier records until then.
 	reader.Assign(f.topic, 0, bounds.Start)
-	values, next, complete := map[string][]byte{}, bounds.Start, false
+	values, next, complete := map[string]*record{}, bounds.Start, false
 	for {
 		if complete || next >= bounds.Stable {
 			f.apply(values, next, !complete)
-			values, complete = map[string][]byte{}, true
+			values, complete = map[string]*record{}, true
 		}
 
 		batches, err := reader.Poll(ctx)
@@ -117,28 +121,29 @@ func (f *Follower) follow(ctx context.Context) error {
 	}
 }
 
-// collect keeps the newest value of each table and ledger. A nil value stands for a deletion.
-func collect(values map[string][]byte, records []*eventlog.Record) {
+// collect keeps the newest value of each table, ledger and record with marks. A nil value stands for a deletion.
+func collect(values map[string]*record, records []*eventlog.Record) {
 	for _, r := range records {
-		if key := string(r.Key); strings.HasPrefix(key, tables.KeyPrefix) || strings.HasPrefix(key, schedule.KeyPrefix) {
-			values[key] = slices.Clone(r.Value)
+		key := string(r.Key)
+		if strings.HasPrefix(key, tables.KeyPrefix) || strings.HasPrefix(key, schedule.KeyPrefix) || strings.HasPrefix(key, marks.KeyPrefix) {
+			values[key] = &record{value: slices.Clone(r.Value), marks: marks.Dated{At: windows.TickOf(r.Timestamp)}}
 		}
 	}
 }
 
 // apply takes new values, or else all values of the topic.
-func (f *Follower) apply(values map[string][]byte, next int64, isAll bool) {
+func (f *Follower) apply(values map[string]*record, next int64, isAll bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 
 	if isAll {
 		clear(f.records)
 	}
-	for key, value := range values {
-		if value == nil {
+	for key, r := range values {
+		if r.value == nil {
 			delete(f.records, key)
 		} else {
-			f.records[key] = &record{value: value}
+			f.records[key] = r
 		}
 	}
 	if isAll || len(values) > 0 {
@@ -191,7 +196,11 @@ func (f *Follower) Of(ctx context.Context, topic string) (doubts.Table, error) {
 	if err := f.awaitLoad(ctx); err != nil {
 		return doubts.Table{}, err
 	}
-	return doubts.Table{Topic: topic, Writers: f.current().writers[topic], Remarks: f.remarksOn(topic), Now: windows.TickOf(f.o.Now())}, nil
+	return f.tableOf(f.current(), topic), nil
+}
+
+func (f *Follower) tableOf(v *view, topic string) doubts.Table {
+	return doubts.Table{Topic: topic, Writers: v.writers[topic], Remarks: f.remarksOn(topic), Now: windows.TickOf(f.o.Now())}
 }
 
 // FrozenAt returns [schedule.Set.FrozenAt] for some windows of a pipeline. It uses the log only while the node starts.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/actors/partition/marks"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/features/repair/graph"
 	"github.com/gemello/gemello/features/repair/schedule"
@@ -21,13 +22,14 @@ type view struct {
 	writers  map[string][]doubts.Writer
 }
 
-// record is a stored table or ledger. It is decoded when a view first needs it.
+// record is a stored table or ledger, or has marks. It is decoded when a view first needs it.
 type record struct {
 	value   []byte
 	decoded bool
 	table   *tables.Table
 	pending doubts.Set
 	pinned  schedule.Set
+	marks   marks.Dated
 }
 
 // current returns the view, which it makes again after a change.
@@ -52,6 +54,8 @@ func (f *Follower) decode(key string, r *record) {
 	var err error
 	if strings.HasPrefix(key, tables.KeyPrefix) {
 		r.table, err = tables.Decode(r.value)
+	} else if strings.HasPrefix(key, marks.KeyPrefix) {
+		r.marks.Marks, err = marks.Decode(r.value)
 	} else if ledger, failure := schedule.Decode(r.value); failure == nil {
 		r.pending, r.pinned = ledger.Queue(), ledger.Pinned
 	} else {
@@ -69,16 +73,20 @@ type writerKey struct{ pipeline, topic string }
 // combine returns the writers of each topic. It requires the lock.
 func (f *Follower) combine() map[string][]doubts.Writer {
 	stored, pending := map[writerKey]*tables.Table{}, map[string]doubts.Set{}
+	unmerged := f.o.Unmarked()
 	for key, r := range f.records {
 		f.decode(key, r)
 		if r.table != nil {
 			stored[writerKey{r.table.Pipeline, r.table.Topic}] = r.table
 		} else if len(r.pending) > 0 {
 			pending[strings.TrimPrefix(key, schedule.KeyPrefix)] = r.pending
+		} else if len(r.marks.Marks) > 0 {
+			unmerged = append(unmerged, r.marks)
 		}
 	}
 
 	g, stamps := f.known.Graph(), f.known.Stamps()
+	addUnmerged(pending, g, unmerged)
 	addUnstored(stored, g, stamps, pending)
 
 	own := map[string][]doubts.Writer{}

@@ -51,6 +51,7 @@ type rig struct {
 	pipelines    *fakePipelines
 	cores        *eventlog.Term // writes the marks
 	marked       int            // how often it has done so
+	unmarked     []marks.Dated  // of the stored changes of the past
 	computations chan *computation
 }
 
@@ -137,7 +138,9 @@ func (r *rig) stamp(name string, change func(*settings.Stamps)) {
 // openFollower starts the node's copy of the doubtful windows, which outlasts all leaders.
 func (r *rig) openFollower() {
 	r.must(r.settings.Put(r.t.Context(), settings.TopicClaim(hubName, eventlog.RepairsTopic(hubName).Name)))
-	r.follower = follower.New(follower.Options{Log: r.log, Hub: hubName, Settings: r.settings, Now: time.Now, Logger: slog.New(slog.DiscardHandler)})
+	r.follower = follower.New(follower.Options{
+		Log: r.log, Hub: hubName, Settings: r.settings, Unmarked: func() []marks.Dated { return r.unmarked }, Now: time.Now, Logger: slog.New(slog.DiscardHandler),
+	})
 
 	var following sync.WaitGroup
 	following.Go(func() { r.follower.Run(r.t.Context()) })

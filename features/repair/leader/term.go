@@ -49,7 +49,8 @@ type term struct {
 	producer *eventlog.Term
 	workers  map[string]*worker
 	stored   map[string][]byte // the values of the ledgers and tables in the topic, by key
-	obsolete []string          // the keys that the next commit deletes
+	obsolete []string          // the keys of the ledgers and tables that the next commit deletes
+	absorbed []string          // likewise for the records with marks
 	merged   int64             // the offset before which all marks are merged
 	moved    chan struct{}     // is closed when merged changes
 }
@@ -211,7 +212,7 @@ func (t *term) merge(values map[string][]byte) error {
 			}
 		}
 
-		t.obsolete = append(t.obsolete, d.markKeys...)
+		t.absorbed = append(t.absorbed, d.markKeys...)
 		return t.commit(nil)
 	})
 }
@@ -304,6 +305,10 @@ func (t *term) commit(records []eventlog.Record) error {
 		records = append(records, t.recordsFor(values)...)
 	}
 
+	for _, key := range t.absorbed { // last, because a follower may get the transaction in parts
+		records = append(records, eventlog.Record{Topic: t.topic, Key: []byte(key)})
+	}
+
 	if failure == nil && len(records) > 0 {
 		failure = t.producer.Commit(t.ctx, records)
 	}
@@ -312,7 +317,7 @@ func (t *term) commit(records []eventlog.Record) error {
 		return failure
 	}
 
-	t.obsolete = nil
+	t.obsolete, t.absorbed = nil, nil
 	for _, w := range changed {
 		w.changed = false
 		w.show()
