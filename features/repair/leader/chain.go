@@ -153,6 +153,7 @@ func (w *worker) passOn(source *tables.Table, repair tables.Repair, written, cur
 		if getsRemedy := repair == tables.Remedy && o.Pipeline.Plan != nil; getsRemedy {
 			changed, cause = written, reasons.SourceCorrected
 		} else if follows {
+			w.expectMarks(source, o, written)
 			continue
 		}
 
@@ -237,4 +238,24 @@ func (t *term) acceptLosses(source *tables.Table, accepted doubts.Set, seen map[
 		reader.changed = true
 		t.acceptLosses(table, affected, seen)
 	}
+}
+
+// expectMarks makes the windows of a reader pending in the commit that ends the doubt about their source's rows. They
+// would otherwise pass for final until the reader has marked those rows.
+func (w *worker) expectMarks(source *tables.Table, o *graph.Output, written doubts.Set) {
+	// The marks of older rows start no repair.
+	written = written.Within(windows.Since(windows.TickOf(w.now()) - o.Pipeline.Repair)).OnGrid(source.Grid())
+	if len(written) == 0 || !o.Windowed {
+		return
+	}
+
+	reader := w.worker(o.Pipeline.Name)
+	if reader == nil || reader.plan == nil {
+		return
+	}
+	reader.enqueue(o.Derive(source.Topic, source.Layout, written))
+	reader.changed = true
+
+	// The marks normally wake the reader first, so that one repair serves both.
+	time.AfterFunc(marksTimeout, func() { pause.Wake(reader.wake) })
 }

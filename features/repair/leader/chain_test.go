@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gemello/gemello/actors/partition/marks"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/features/repair/schedule"
@@ -167,5 +168,42 @@ func TestTheReportsAndHolesOfAnEarlierReleaseEnterTheSetOnce(t *testing.T) {
 		r.lead()
 		r.expectNoPiece()
 		r.expectDoubts("a_rows")
+	})
+}
+
+func TestAReadersRowsStayPendingUntilItHasFollowedARepairedRow(t *testing.T) {
+	inRig(t, func(t *testing.T, r *rig) {
+		r.defineOver("daily", "a_rows", "TumblingWindow(day, 1)", 400*windows.Day)
+		r.lead()
+		r.markLate("a", "d1", 3)
+
+		c := r.expectPiece(3, 3, "d1")
+		c.found.Written = doubts.Set{{Device: "d1", Ends: windows.Instant(hour(3))}}
+		c.end(nil)
+		r.expectDoubts("a_rows")
+		r.expectDoubts("daily_rows", "d1 24-24 pending input-changed")
+
+		r.expectPiece(24, 24, "d1").end(nil)
+		r.expectDoubts("daily_rows")
+	})
+}
+
+func TestAChangeIsPendingDownTheChainWithoutALeader(t *testing.T) {
+	inRig(t, func(t *testing.T, r *rig) {
+		r.unmarked = []marks.Dated{{Marks: []marks.Mark{{Pipeline: "a", Device: "d1", Events: windows.Instant(hour(3) - windows.Minute)}}}}
+		r.defineOver("daily", "a_rows", "TumblingWindow(day, 1)", windows.Day)
+		r.expectDoubts("a_rows", "d1 3-3 pending input-changed")
+		r.expectDoubts("daily_rows", "d1 24-24 pending input-changed")
+
+		// The change writes its marks, and ends.
+		r.markLate("a", "d1", 3)
+		r.unmarked = nil
+		r.expectDoubts("a_rows", "d1 3-3 pending input-changed")
+		r.expectDoubts("daily_rows", "d1 24-24 pending input-changed")
+
+		r.lead()
+		r.expectPiece(3, 3, "d1").end(nil)
+		r.expectDoubts("a_rows")
+		r.expectDoubts("daily_rows")
 	})
 }

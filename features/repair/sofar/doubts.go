@@ -54,8 +54,23 @@ func (in *inputs) inherited(o *graph.Output) (entries doubts.Set) {
 		for _, w := range s.doubts.Writers {
 			own := s.doubts
 			own.Writers = []doubts.Writer{w}
-			entries = append(entries, o.Derive(topic, w.Layout, own.Reported(doubts.Selection{Ends: windows.AllTime()}))...)
+			reported := own.Reported(doubts.Selection{Ends: windows.AllTime()})
+
+			isSettled := func(e doubts.Entry) bool { return e.State != doubts.Pending }
+			entries = append(entries, o.Derive(topic, w.Layout, append(reported.Where(isSettled), pendingRows(&w, own.Now)...))...)
 		}
 	}
 	return entries
+}
+
+// pendingRows returns the entries for those rows of a writer that await a repair, also if they are too new for a warning.
+func pendingRows(w *doubts.Writer, now windows.Tick) doubts.Set {
+	pending := w.Entries.Where(func(e doubts.Entry) bool { return e.IsOpen() && e.State == doubts.Pending })
+	if w.Open {
+		return pending
+	}
+
+	// The row of an open window is computed from the present input, and its repair is not due before the window closes.
+	closed := pending.Within(windows.UpTo(now - w.Delay))
+	return closed.Changed(func(e *doubts.Entry) { e.Since = max(e.Since, e.Ends.First()+w.Delay) })
 }
