@@ -29,7 +29,7 @@ func (a importReadings) do(l *life) {
 
 	file := ""
 	for _, m := range messages {
-		row := object{"id": m.ID, l.model.Type.Field: m.Energy, "total": m.Counter}
+		row := l.valuesOf(m)
 		if a.Raw {
 			row = bodyOf(m)
 		}
@@ -48,4 +48,9 @@ func (a importReadings) do(l *life) {
 	for _, m := range messages {
 		l.model.Deliver(model.Reading{Message: m, Delivered: time.Now(), Import: answer.Import.ID, Raw: a.Raw})
 	}
+}
+
+// valuesOf returns the fields that the present type has for a message.
+func (l *life) valuesOf(m model.Message) object {
+	return object{"id": m.ID, l.model.Type.Field: m.Energy, "total": m.Counter}
 }

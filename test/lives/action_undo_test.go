@@ -15,17 +15,26 @@ func (undoImport) pick(d *dice) []action {
 }
 
 func (undoImport) do(l *life) {
+	id := l.undoableImport()
+	if id == "" {
+		return
+	}
+
+	l.endTrouble()
+	l.run(gemello("history", "imports", "undo", id))
+	l.model.Undo(id, time.Now())
+}
+
+// undoableImport returns the ID of the newest import, or "" if the owner cannot undo it.
+func (l *life) undoableImport() string {
 	for _, r := range slices.Backward(l.model.Readings) {
 		if r.Import == "" {
 			continue
 		}
 		if !r.Exists() || time.Now().After(l.model.ExpiresAt(r)) || !l.mayEdit() {
-			return
+			return ""
 		}
-
-		l.endTrouble()
-		l.run(gemello("history", "imports", "undo", r.Import))
-		l.model.Undo(r.Import, time.Now())
-		return
+		return r.Import
 	}
+	return ""
 }

@@ -85,6 +85,7 @@ func actionKinds() []actionKind {
 
 		// The machines.
 		{"kill", 8, kill{}},
+		{"interrupt", 5, interrupt{}},
 		{"restart", 2, restart{}},
 		{"add-node", 3, addNode{}},
 		{"remove-node", 3, removeNode{}},

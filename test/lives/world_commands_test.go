@@ -74,7 +74,10 @@ func (l *life) runOnce(c command) (stdout []byte, failure *commandError) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), giveUpAfter)
 	defer cancel()
+	return l.runUntil(ctx, c)
+}
 
+func (l *life) runUntil(ctx context.Context, c command) (stdout []byte, failure *commandError) {
 	var out, errs bytes.Buffer
 	code := root.Run(ctx, &cli.App{
 		Stdin: strings.NewReader(c.stdin), Stdout: &out, Stderr: &errs, Network: l.outside, NoSignals: true,
@@ -166,9 +169,13 @@ func (l *life) awaitReady() {
 }
 
 func (l *life) request(n *node, method, path, body string) ([]byte, error) {
+	return l.requestUntil(context.Background(), n, method, path, body)
+}
+
+func (l *life) requestUntil(ctx context.Context, n *node, method, path, body string) ([]byte, error) {
 	token, err := os.ReadFile(n.info.TokenFile)
 	l.check(err)
-	request, err := http.NewRequest(method, n.info.Admin+path, strings.NewReader(body))
+	request, err := http.NewRequestWithContext(ctx, method, n.info.Admin+path, strings.NewReader(body))
 	l.check(err)
 	request.Header.Set("Authorization", "Bearer "+strings.TrimSpace(string(token)))
 
