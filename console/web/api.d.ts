@@ -103,6 +103,10 @@ export type HistoryImportListed = components["schemas"]["HistoryImportListed"];
 export type HistoryImportList = components["schemas"]["HistoryImportList"];
 export type HistoryImportUndone = components["schemas"]["HistoryImportUndone"];
 export type HistoryDeleted = components["schemas"]["HistoryDeleted"];
+export type HistoryRestoreRequest = components["schemas"]["HistoryRestoreRequest"];
+export type HistoryRestored = components["schemas"]["HistoryRestored"];
+export type HistoryLostFile = components["schemas"]["HistoryLostFile"];
+export type HistoryAsideDeleted = components["schemas"]["HistoryAsideDeleted"];
 export type HistoryProblem = components["schemas"]["HistoryProblem"];
 export type LinkedHub = components["schemas"]["LinkedHub"];
 export type LinkedHubChange = components["schemas"]["LinkedHubChange"];
@@ -2082,9 +2086,41 @@ export interface components {
             /** @description True if the deletion has found messages of the device. */
             hadMessages?: boolean;
         };
+        HistoryRestoreRequest: {
+            /** @description An absolute path on the node's machine, or `s3://BUCKET/PREFIX`. The default is `backup.location`, or else the location of the last backup. */
+            location?: string;
+            /** @description Replaces all `backup.s3` keys of the node. */
+            s3?: {
+                endpoint?: string;
+                region?: string;
+                addressing?: string;
+                accessKey?: string;
+                secretKey?: string;
+                sessionToken?: string;
+            };
+            /** @description Take the files that no backup has out of the history. Queries of their time then warn of a gap. */
+            giveUp?: boolean;
+        };
+        HistoryRestored: {
+            /** @description The number of files in the history. */
+            checked: number;
+            files: components["schemas"]["HistoryLostFile"][];
+            warning?: string;
+        };
+        HistoryLostFile: {
+            source: string;
+            /** @description A path or a URL. It is that of the source's folder if the list of files was lost. */
+            file: string;
+            /** @enum {unknown} */
+            outcome: "restored" | "givenUp" | "lost";
+        };
+        HistoryAsideDeleted: {
+            files: number;
+            bytes: number;
+        };
         HistoryProblem: {
             /** @enum {unknown} */
-            code: "diskFull" | "failing" | "notShared" | "noRecorder" | "damagedFile" | "missingTopic";
+            code: "diskFull" | "failing" | "notShared" | "noRecorder" | "damagedFile" | "missingTopic" | "setAside";
             /** @description It is absent if the problem affects all sources. */
             source?: string;
             message: string;
