@@ -3,6 +3,7 @@ package config
 import (
 	"net/url"
 	"strings"
+	"time"
 
 	"github.com/gemello/gemello/internal/sockets"
 	"github.com/gemello/gemello/persistence/destination"
@@ -18,11 +19,17 @@ func (s *HistoryS3) bucket(section, location, stageDir string, disk destination.
 		return nil, err
 	}
 
+	// A backup or a restore makes thousands of requests, and would have to begin anew. The history retries by itself.
+	var patience time.Duration
+	if section == "backup" {
+		patience = time.Minute
+	}
+
 	prefix := section + ".s3."
 	return destination.NewBucket(u, destination.BucketOptions{
 		Endpoint: s.Endpoint, Region: s.Region, Addressing: s.Addressing,
 		AccessKey: s.AccessKey, SecretKey: s.SecretKey, SessionToken: s.SessionToken,
-		StageDir: stageDir, Disk: disk, Network: network,
+		StageDir: stageDir, Disk: disk, Network: network, Patience: patience,
 		Names: destination.BucketNames{
 			Endpoint: prefix + "endpoint", Addressing: prefix + "addressing", AccessKey: prefix + "access_key",
 			SecretKey: prefix + "secret_key_file", SessionToken: prefix + "session_token_file", Renew: "restart the node",

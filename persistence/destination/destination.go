@@ -14,6 +14,16 @@ const ProbeName = ".gemello-check"
 // ErrCannotTell means that a file may or may not exist, because the credentials allow only writing.
 var ErrCannotTell = errors.New("cannot tell whether the file exists; allow the credentials to read and list files")
 
+// Errors that a bucket wraps.
+var (
+	// ErrArchived means that an object is in a storage class from which it cannot be read now.
+	ErrArchived = errors.New("the object is archived")
+	// ErrRefused means that the server has refused a request, and would refuse it again.
+	ErrRefused = errors.New("the server has refused the request")
+	// ErrLocked accompanies ErrRefused if the server keeps the object from being replaced or deleted.
+	ErrLocked = errors.New("the object is locked")
+)
+
 // A Writer stores whole files under names such as date=2030-01-02/x.parquet. Its methods may be
 // called from several goroutines, and its errors contain no secret.
 type Writer interface {
@@ -59,4 +69,6 @@ type Info struct {
 	Name     string
 	Size     int64
 	Modified time.Time
+	// Archived says that the storage class of an object does not let it be read.
+	Archived bool
 }

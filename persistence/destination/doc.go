@@ -1,5 +1,5 @@
-// Package destination stores whole files in a [Folder] or an S3 [Bucket]. The file sink and the
-// history use it.
+// Package destination stores whole files in a [Folder] or an S3 [Bucket]. The file sink, the
+// history and backups use it.
 //
 // Guarantees:
 //

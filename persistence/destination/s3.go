@@ -11,6 +11,8 @@ import (
 	"net/url"
 	"path"
 	"strings"
+	"sync/atomic"
+	"time"
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
@@ -23,6 +25,9 @@ import (
 // maxSinglePut is below the 5 GiB that S3 accepts in one request. Smaller files are not uploaded in
 // parts, because the parts of an interrupted upload stay in the bucket and cost money.
 const maxSinglePut = 4 << 30
+
+// archivedCode is the error for reading an object whose storage class does not allow that.
+const archivedCode = "InvalidObjectState"
 
 // BucketOptions configure a [Bucket].
 type BucketOptions struct {
@@ -37,6 +42,9 @@ type BucketOptions struct {
 	StageDir string
 	Disk     Disk
 	Network  sockets.Network // nil: the machine's
+	// Patience is how long the bucket repeats a request that keeps failing. It is 0 for a caller that retries by itself
+	// and shows the error meanwhile, or for whom a user is waiting.
+	Patience time.Duration
 }
 
 // BucketNames has the flags or configuration keys from which [BucketOptions] come.
@@ -54,6 +62,7 @@ type Bucket struct {
 	transport    *http.Transport
 	name, prefix string
 	secrets      []string
+	hasAnswered  atomic.Bool
 }
 
 // hiddenClient is a *minio.Client. It hides that type from importers, which would compile its
@@ -96,7 +105,7 @@ func NewBucket(u *url.URL, o BucketOptions) (*Bucket, error) {
 	}
 	b.client, err = minio.New(endpoint.Host, &minio.Options{
 		Creds: credentials.NewStaticV4(access, secret, o.SessionToken), Secure: endpoint.Scheme == "https", Region: o.Region,
-		BucketLookup: lookup, Transport: b.transport, MaxRetries: 2, // the caller retries as well, and shows the error meanwhile
+		BucketLookup: lookup, Transport: b.transport, MaxRetries: 2, // the client needs a second attempt to follow a bucket to its region
 	})
 	if err != nil {
 		return nil, fmt.Errorf("invalid S3 endpoint: %w", err)
@@ -139,13 +148,16 @@ func (b *Bucket) Put(ctx context.Context, name, contentType string, write func(i
 	})
 }
 
-func (b *Bucket) upload(ctx context.Context, name, contentType string, content io.Reader, size int64) error {
-	_, err := clientOf(b).PutObject(ctx, b.name, path.Join(b.prefix, name), content, size, minio.PutObjectOptions{
+func (b *Bucket) upload(ctx context.Context, name, contentType string, content io.ReaderAt, size int64) error {
+	options := minio.PutObjectOptions{
 		ContentType: contentType, DisableMultipart: size <= maxSinglePut,
 		// Not every server understands a signature for each chunk. The checksum protects the content.
 		SendContentMd5: true, DisableContentSha256: true,
-	})
-	return b.explain("write to", err)
+	}
+	return b.explain("write to", b.retry(ctx, func() error {
+		_, err := clientOf(b).PutObject(ctx, b.name, path.Join(b.prefix, name), io.NewSectionReader(content, 0, size), size, options)
+		return err
+	}))
 }
 
 // explain adds the failed action, such as "write to", and a remedy to an error of the client.
@@ -161,6 +173,8 @@ func (b *Bucket) explain(action string, err error) error {
 	switch {
 	case response.Code == minio.NoSuchBucket:
 		remedy = "; create the bucket first"
+	case response.Code == archivedCode:
+		remedy = "; restore the object from its archive with your provider's tools, and change the lifecycle rule that has moved it there"
 	case response.Code == "ExpiredToken":
 		remedy = fmt.Sprintf("; the temporary key has expired, so %s with a new key and %s", n.Renew, n.SessionToken)
 	case b.o.SessionToken != "" && (response.StatusCode == http.StatusBadRequest || response.StatusCode == http.StatusForbidden):
@@ -170,7 +184,8 @@ func (b *Bucket) explain(action string, err error) error {
 	case response.StatusCode == http.StatusForbidden:
 		remedy = fmt.Sprintf("; check %s and %s, and that the key may %s the bucket", n.AccessKey, n.SecretKey, action)
 	}
-	return fmt.Errorf("cannot %s the S3 bucket %s at %s: %w%s", action, b.name, clientOf(b).EndpointURL().Host, redact.Error(err, b.secrets...), remedy)
+	err = fmt.Errorf("cannot %s the S3 bucket %s at %s: %w%s", action, b.name, clientOf(b).EndpointURL().Host, redact.Error(err, b.secrets...), remedy)
+	return classify(err, &response)
 }
 
 // Close implements [Writer].

@@ -29,7 +29,11 @@ type object struct {
 // Open implements [Store].
 func (b *Bucket) Open(ctx context.Context, name string) (File, error) {
 	key := path.Join(b.prefix, name)
-	info, err := clientOf(b).StatObject(ctx, b.name, key, minio.StatObjectOptions{})
+	var info minio.ObjectInfo
+	err := b.retry(ctx, func() (err error) {
+		info, err = clientOf(b).StatObject(ctx, b.name, key, minio.StatObjectOptions{})
+		return err
+	})
 	if err != nil {
 		return nil, b.explainRead(key, err)
 	}
@@ -51,7 +55,7 @@ func (o *object) ReadAt(p []byte, offset int64) (int, error) {
 	}
 	n := int(max(min(int64(len(p)), o.size-offset), 0))
 	if n > 0 {
-		if err := o.fill(p[:n], offset); err != nil {
+		if err := o.bucket.retry(o.ctx, func() error { return o.fill(p[:n], offset) }); err != nil {
 			return 0, o.bucket.explainRead(o.key, err)
 		}
 	}
@@ -93,27 +97,36 @@ func (b *Bucket) explainRead(key string, err error) error {
 }
 
 // List implements [Store].
-func (b *Bucket) List(ctx context.Context, prefix string) ([]Info, error) {
+func (b *Bucket) List(ctx context.Context, prefix string) (files []Info, err error) {
 	base := strings.TrimPrefix(b.prefix+"/", "/")
-	var files []Info
-	for o := range clientOf(b).ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: base + prefix, Recursive: true}) {
-		if o.Err != nil {
-			return nil, b.explain("list", o.Err)
+	options := minio.ListObjectsOptions{Prefix: base + prefix, Recursive: true}
+
+	err = b.retry(ctx, func() error {
+		files = nil
+		for o := range clientOf(b).ListObjectsIter(ctx, b.name, options) {
+			if o.Err != nil {
+				return o.Err
+			}
+			if name := strings.TrimPrefix(o.Key, base); !strings.Contains("/"+name, "/.") && !strings.HasSuffix(o.Key, "/") {
+				isArchived := o.StorageClass == "GLACIER" || o.StorageClass == "DEEP_ARCHIVE"
+				files = append(files, Info{Name: name, Size: o.Size, Modified: o.LastModified, Archived: isArchived})
+			}
 		}
-		if name := strings.TrimPrefix(o.Key, base); !strings.Contains("/"+name, "/.") && !strings.HasSuffix(o.Key, "/") {
-			files = append(files, Info{Name: name, Size: o.Size, Modified: o.LastModified})
-		}
-	}
-	if err := ctx.Err(); err != nil { // the iterator may end early without an error
+		return ctx.Err() // the iterator may end early without an error
+	})
+	if err != nil {
 		return nil, b.explain("list", err)
 	}
+
 	slices.SortFunc(files, func(a, b Info) int { return strings.Compare(a.Name, b.Name) })
 	return files, nil
 }
 
 // Remove implements [Store].
 func (b *Bucket) Remove(ctx context.Context, name string) error {
-	return b.explain("delete from", clientOf(b).RemoveObject(ctx, b.name, path.Join(b.prefix, name), minio.RemoveObjectOptions{}))
+	return b.explain("delete from", b.retry(ctx, func() error {
+		return clientOf(b).RemoveObject(ctx, b.name, path.Join(b.prefix, name), minio.RemoveObjectOptions{})
+	}))
 }
 
 // Locate implements [Store].
