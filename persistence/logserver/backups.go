@@ -3,6 +3,7 @@ package logserver
 import (
 	"context"
 	"fmt"
+	"io"
 
 	"github.com/gemello/gemello/persistence/logserver/storage"
 	"github.com/gemello/gemello/persistence/offsetgap"
@@ -16,6 +17,11 @@ func (s *server) Begin(ctx context.Context, topic string, partition int32, at in
 }
 
 func (s *server) Checkpoint() (dir string, remove func() error, err error) { return s.log.Checkpoint() }
+
+// CheckFile compares a file of a checkpoint with its own checksums.
+func CheckFile(name string, content io.ReaderAt, size int64) error {
+	return storage.CheckFile(name, content, size)
+}
 
 func (s *server) ForgetProducers(ctx context.Context, firstProducer int64) error {
 	if err := s.log.ForgetProducers(ctx, firstProducer); err != nil {
