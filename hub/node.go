@@ -124,6 +124,9 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 	if err = applyRetention(ctx, log, node, cfg, env, writes, func() { floor.node.Store(node) }); err == nil {
 		err = dissolve(ctx, node, cfg)
 	}
+	if err == nil {
+		err = noteReplacedKey(sealer, node.SharedSettings())
+	}
 	var policies *admission.Policies
 	if err == nil {
 		policies, err = admission.OpenPolicies(ctx, node, sealer, env.Logger)

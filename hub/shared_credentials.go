@@ -81,6 +81,9 @@ func (e *Env) openSharedCredentials(ctx context.Context, cfg *config.Config) err
 	if err := actors.CheckHub(actors.Options{Hub: cfg.Hub, Data: e.Data.Path}, c.settings, true); err != nil {
 		return startError(err)
 	}
+	if err := noteReplacedKey(sealer, c.settings); err != nil {
+		return err
+	}
 	if err := admission.CheckHubKey(sealer, c.settings.Get(settings.Policies)); err != nil {
 		return c.unsealed(err)
 	}

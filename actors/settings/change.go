@@ -15,6 +15,8 @@ const (
 	// BlobJobs are the imports and exports through blobs, sealed. They are no part of the
 	// settings' version and of backups.
 	BlobJobs = "blob-jobs"
+	// KeyReplaced is present once the hub was restored without its hub key. It is sealed with the new key.
+	KeyReplaced = "key-replaced"
 	// BridgeSessions lists the MQTT sessions of the hub's bridges.
 	BridgeSessions = "bridge-sessions"
 

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync/atomic"
 
 	"github.com/gemello/gemello/device"
 )
@@ -40,6 +41,8 @@ type Sealer struct {
 	keyID  [keyIDBytes]byte
 	random io.Reader
 	root   [sha256.Size]byte // for DeriveKey
+
+	hasReplacedKey atomic.Bool // see lost_key.go
 }
 
 // NewSealer returns a sealer for a hub key of 32 bytes; random makes nonces and
@@ -85,12 +88,15 @@ func (s *Sealer) Seal(secret []byte, context string) ([]byte, error) {
 	return s.aead.Seal(out, nonce, secret, []byte(context)), nil
 }
 
-// Open decrypts what Seal returned. The error wraps ErrSealed or ErrOtherHubKey.
+// Open decrypts what Seal returned. The error wraps ErrSealed, ErrOtherHubKey or ErrLostHubKey.
 func (s *Sealer) Open(sealed []byte, context string) ([]byte, error) {
 	if len(sealed) < sealHeader || sealed[0] != sealFormat {
 		return nil, fmt.Errorf("secret %q: %w", context, ErrSealed)
 	}
 	if [keyIDBytes]byte(sealed[1:1+keyIDBytes]) != s.keyID {
+		if s.HasReplacedKey() {
+			return nil, fmt.Errorf("secret %q: %w", context, ErrLostHubKey)
+		}
 		return nil, fmt.Errorf("secret %q: %w", context, ErrOtherHubKey)
 	}
 	secret, err := s.aead.Open(nil, sealed[1+keyIDBytes:sealHeader], sealed[sealHeader:], []byte(context))
@@ -109,12 +115,15 @@ func (s *Sealer) SealKey(k Key, scope, slot string) ([]byte, error) {
 	return s.Seal(k.secret, scope+"/"+slot)
 }
 
-// OpenKey opens what SealKey returned.
+// OpenKey opens what SealKey returned. A key that was lost with a former hub key gives its substitute.
 func (s *Sealer) OpenKey(sealed []byte, scope, slot string) (Key, error) {
 	if len(sealed) == 0 {
 		return Key{}, nil
 	}
 	b, err := s.Open(sealed, scope+"/"+slot)
+	if errors.Is(err, ErrLostHubKey) {
+		return s.substitute(sealed, scope+"/"+slot), nil
+	}
 	if err != nil {
 		return Key{}, err
 	}

@@ -41,6 +41,8 @@ type change struct {
 	restart bool // the sink gets a new ID and begins at From
 	// changesRegistry says that a folder changes the credentials of the registry, which are not stored with the sink.
 	changesRegistry bool
+	// isUnreadable says that the stored definition cannot be decrypted, so that even the same definition replaces it.
+	isUnreadable bool
 
 	stored  *definition.Stored // nil: the sink is new, or its stored value cannot be decoded
 	current definition.Sink    // the definition of stored; without secrets if they cannot be opened
@@ -234,7 +236,7 @@ func (m *Manager) newChange(d definition.Sink, restart bool) *change {
 	if c.stored != nil {
 		var err error
 		if c.current, err = m.open(c.stored); err != nil {
-			c.current = c.stored.Definition
+			c.current, c.isUnreadable = c.stored.Definition, true
 		}
 	}
 	return c
@@ -247,7 +249,7 @@ func (c *change) keepsPosition() bool {
 
 // isUnchanged reports whether a prepared change would alter nothing.
 func (c *change) isUnchanged() bool {
-	return c.keepsPosition() && !c.changesRegistry && reflect.DeepEqual(c.WithoutDefaults(), c.current.WithoutDefaults())
+	return c.keepsPosition() && !c.changesRegistry && !c.isUnreadable && reflect.DeepEqual(c.WithoutDefaults(), c.current.WithoutDefaults())
 }
 
 // prepare completes and validates the definition, and builds its sink.

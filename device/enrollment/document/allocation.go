@@ -1,6 +1,7 @@
 package document
 
 import (
+	"errors"
 	"fmt"
 	"net"
 	"net/url"
@@ -8,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/device/enrollment"
 )
 
@@ -31,6 +33,9 @@ func (c Converter) fromAllocation(d *Enrollment, e *enrollment.Enrollment, detai
 		return nil
 	}
 	address, err := c.Sealer.OpenWebhook(e)
+	if errors.Is(err, credential.ErrLostHubKey) { // the enrollment must stay readable, so that it can get its URL again
+		err = nil
+	}
 	if detail < WithSecrets {
 		address = masked(address)
 	}
