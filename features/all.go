@@ -38,6 +38,9 @@ import (
 
 // Options adapt the features to a special node. The zero value is for an ordinary hub.
 type Options struct {
+	// Demo says that the hub has only simulated data.
+	Demo bool
+
 	// An edge gateway sets these fields.
 	Gateway edgeadmin.Gateway // describes and checks the gateway
 	Hawkbit hawkbit.Gateway   // answers the hawkBit requests of the gateway's children
@@ -89,7 +92,7 @@ func All(o Options) []hub.Feature {
 		alarms.Feature(&rules, alarms.Needs{SinkProblems: outputs.SinkProblems, RuleWarnings: types.RuleWarnings, Units: types.Units}, o.Alarms),
 		postgres.Feature(),
 		repair.Feature(&repairs, repair.Needs{Types: types.Stored, Corrections: past.Corrections, Unmarked: past.Unmarked}, o.Repairs),
-		backups.Feature(&saved, backups.Needs{Commits: commits, History: &past, Pace: o.Backup}),
+		backups.Feature(&saved, backups.Needs{Commits: commits, History: &past, Pace: o.Backup, Demo: o.Demo}),
 		problems.Feature(),
 	}
 }

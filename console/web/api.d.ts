@@ -724,6 +724,14 @@ export interface components {
             seconds: number;
             /** @description What has gone wrong, although the backup can be restored. Only for admins. */
             warning?: string;
+            /** @description How many files were damaged or had vanished at the location, and were stored again. */
+            replacedFiles?: number;
+            /** @description How many files were damaged or missing on the hub. */
+            damagedFiles?: number;
+            /** @description The most important of those files. */
+            damagedFile?: string;
+            /** @description The numbers of the earlier backups that remain damaged. */
+            damagedBackups?: number[];
         };
         BackupStatus: {
             /** @description Why the node can make no exact backup. */
@@ -744,6 +752,8 @@ export interface components {
             /** Format: date-time */
             failingSince?: string;
             overdue?: boolean;
+            /** @description The node has more than a day of data, but neither a backup nor a schedule. */
+            unprotected?: boolean;
         };
         /** @enum {unknown} */
         CampaignStatus: "running" | "paused" | "halted" | "completed" | "cancelled";

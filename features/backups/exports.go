@@ -41,5 +41,16 @@ func (e *Exports) OpenBackups(ctx context.Context, location string, s3 *config.B
 	if err != nil {
 		return nil, fmt.Errorf("%w%.0w", err, device.ErrArgument)
 	}
-	return backupstore.NewFinder(ctx, backupstore.Location{Files: files}, s.p.HubKey)
+	return backupstore.NewFinder(ctx, backupstore.Location{Files: files}, s.isTrusted)
+}
+
+// isTrusted reports whether a backup is the hub's own. A hub that was restored without its key cannot check the
+// earlier backups, and trusts them as it has trusted the one that it has come from.
+func (s *service) isTrusted(b *backupstore.Backup) bool {
+	if summary := b.Summary(); summary.HasKey(s.p.HubKey) || !s.p.Sealer.HasReplacedKey() {
+		return b.CheckKey(s.p.HubKey) == nil
+	}
+
+	id, err := s.p.Actors.HubID()
+	return err == nil && b.HubID == id
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/gemello/gemello/hub"
@@ -15,19 +16,22 @@ import (
 // scratchDir is the directory in the data directory in which a file waits for its upload.
 const scratchDir = "backup-scratch"
 
-// Needs is what the feature uses of other features. All fields but Pace are required.
+// Needs is what the feature uses of other features. Commits and History are required.
 type Needs struct {
 	// Commits stops the commits of the history and of file sinks.
 	Commits *commitgate.Gate
 	History History
 	// Pace is called between the pieces of a backup, so that a fault test can slow it down. It may be nil.
 	Pace func()
+	// Demo says that the hub's data is not worth a backup.
+	Demo bool
 }
 
 // History gives a backup the files of the history; see package history.
 type History interface {
 	AwaitLocation(ctx context.Context) error
 	BackupFiles(ctx context.Context) (files []backupstore.Source, release func(), err error)
+	HasRowsBefore(ctx context.Context, t time.Time) (bool, error)
 }
 
 // service makes the backups of a node, one at a time.
@@ -35,7 +39,10 @@ type service struct {
 	Needs
 	p       *hub.Parts
 	started time.Time
-	turn    chan struct{} // holds a token during a backup
+	turn    chan struct{}       // holds a token during a backup
+	catalog backupstore.Catalog // belongs to the holder of the token
+
+	hasOldData atomic.Bool
 
 	mu      sync.Mutex // guards the following
 	record  record

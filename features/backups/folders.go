@@ -3,6 +3,7 @@ package backups
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path"
@@ -22,6 +23,8 @@ type folder struct {
 	skips             func(name string) bool
 	secret, mayVanish bool
 	withTopFolders    bool // even if they are empty, as a container can be
+	// check is [backupstore.Source.Check] for each file, by its name within dir. It may be nil.
+	check func(name string, content io.ReaderAt, size int64) error
 }
 
 func (f *folder) isSkipped(name string) bool {
@@ -63,6 +66,9 @@ func (m *moment) addFolder(f folder) error {
 
 		file := backupstore.FromStore(path.Join(f.as, name), store, destination.Info{Name: name, Size: info.Size(), Modified: info.ModTime()})
 		file.Secret, file.MayVanish = f.secret, f.mayVanish
+		if f.check != nil {
+			file.Check = func(content io.ReaderAt, size int64) error { return f.check(name, content, size) }
+		}
 		m.files = append(m.files, file)
 		return nil
 	})

@@ -13,7 +13,7 @@ func newCollector(s *service) collector {
 		service: s,
 		age:     prometheus.NewDesc("gemello_backup_age_seconds", "Age of the last good exact backup. A node that has made none has no series.", []string{}, nil),
 		problem: prometheus.NewDesc("gemello_backup_problem",
-			"1 if the scheduled backups have the problem, which is failing or overdue, and otherwise 0. A node without backup.location has no series.", []string{"problem"}, nil),
+			"1 if the scheduled backups have the problem, which is failing, overdue or damaged, and otherwise 0. A node without backup.location has no series.", []string{"problem"}, nil),
 	}
 }
 
@@ -34,5 +34,6 @@ func (c collector) Collect(metrics chan<- prometheus.Metric) {
 		number := map[bool]float64{true: 1}
 		metrics <- prometheus.MustNewConstMetric(c.problem, prometheus.GaugeValue, number[st.Failure != ""], "failing")
 		metrics <- prometheus.MustNewConstMetric(c.problem, prometheus.GaugeValue, number[st.Overdue], "overdue")
+		metrics <- prometheus.MustNewConstMetric(c.problem, prometheus.GaugeValue, number[len(c.service.damageComponents()) > 0], "damaged")
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/persistence/backupstore"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 const (
@@ -94,7 +95,7 @@ func (s *service) captureCommitted(ctx context.Context, m *moment) error {
 			s.p.Logger.Warn("cannot remove the checkpoint of a backup, which takes disk space until the next backup or start", "err", err)
 		}
 	})
-	if err := m.addFolder(folder{dir: dir, as: datadir.LogDir}); err != nil {
+	if err := m.addFolder(folder{dir: dir, as: datadir.LogDir, check: logserver.CheckFile}); err != nil {
 		return err
 	}
 

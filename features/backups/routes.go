@@ -34,8 +34,9 @@ func (s *service) routes(a *api.Admin) []rest.Route {
 	}
 }
 
-func (s *service) show(_ context.Context, c *rest.Call) error {
+func (s *service) show(ctx context.Context, c *rest.Call) error {
 	st := s.status()
+	st.Unprotected = s.isUnprotected(ctx, &st)
 	if !c.User.May(users.Administer) {
 		conceal(&st)
 	}

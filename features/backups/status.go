@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -146,10 +147,37 @@ func (s *service) components() []api.Component {
 			Impact: "sinks, webhooks, bridges and backups are off", Next: "stop the node and delete its data directory when you have seen enough",
 		}}
 	}
-	if st.Location == "" {
+
+	list := s.damageComponents()
+	if st.Location != "" {
+		list = append(list, s.scheduleComponent(&st))
+	}
+	return list
+}
+
+// damageComponents returns what the last backups have found. Only the next backup shows that it has ended.
+func (s *service) damageComponents() (list []api.Component) {
+	s.mu.Lock()
+	last, atLocation := s.record.Last, s.record.AtLocation
+	s.mu.Unlock()
+	if last == nil {
 		return nil
 	}
 
+	// A backup to another location tells the present state of the hub, but nothing about backup.location.
+	found := last.Damage()
+	if atLocation != nil && s.isConfigured(atLocation.Location) && len(last.DamagedBackups) == 0 {
+		found = append(found, slices.DeleteFunc(atLocation.Damage(), func(d backupapi.Damage) bool { return d.OfHub })...)
+	}
+
+	for _, d := range found {
+		name := map[bool]string{true: "last backup", false: "earlier backups"}[d.OfHub]
+		list = append(list, api.Component{Name: name, State: api.Degraded, Cause: d.Cause, Detail: d.Detail, Impact: d.Impact, Next: d.Remedy})
+	}
+	return list
+}
+
+func (s *service) scheduleComponent(st *backupapi.Status) api.Component {
 	c := api.Component{Name: "backup", State: api.Degraded, Impact: "there is no backup yet, so a lost disk would lose all data"}
 	if st.AgeSeconds != nil {
 		c.Impact = fmt.Sprintf("a lost disk would lose all data since the last good backup, %s ago", duration.Rough(time.Duration(*st.AgeSeconds*float64(time.Second))))
@@ -169,5 +197,5 @@ func (s *service) components() []api.Component {
 	default:
 		c.State, c.Impact = api.Available, ""
 	}
-	return []api.Component{c}
+	return c
 }

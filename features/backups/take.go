@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/features/backups/backupapi"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/plural"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/persistence/backupstore"
 	"github.com/gemello/gemello/persistence/destination"
 	"github.com/gemello/gemello/persistence/disk"
@@ -47,6 +48,7 @@ type taking struct {
 	location backupstore.Location
 	keepFree int64 // at the location
 	ownFloor int64 // the free space that must stay on the node's own disk
+	written  backupstore.Written
 	result   backupapi.Result
 	warnings []string
 }
@@ -154,7 +156,7 @@ func (t *taking) checkEarlierBackups(ctx context.Context) error {
 	case err != nil || !isUnused:
 		return err
 	case t.scheduled:
-		return fmt.Errorf("the earlier backups have disappeared from %s; mount its disk, or to begin anew there, run gemello backup --to %[1]s", where)
+		return fmt.Errorf("the earlier backups have disappeared from %s; mount its disk, or to begin anew there, run %s", where, shellword.Gemello("backup", "--to", where))
 	}
 	t.warnings = append(t.warnings, "the earlier backups had disappeared from "+where+"; check that its disk is mounted")
 	return nil
@@ -181,10 +183,17 @@ func (t *taking) write(ctx context.Context, owner backupstore.Owner) error {
 		b.HubKey = t.p.HubKey
 	}
 
-	added, err := t.location.Write(ctx, backupstore.WriteOptions{
+	var err error
+	t.written, err = t.location.Write(ctx, backupstore.WriteOptions{
 		Backup: b, Sources: m.files, HubKey: t.p.HubKey, CheckRoom: t.checkRoom, Proceed: t.proceed,
 	})
-	t.result = backupapi.Result{Summary: b.Summary(), Location: t.location.Files.Locate(""), AddedBytes: added}
+	t.result = backupapi.Result{Summary: b.Summary(), Location: t.location.Files.Locate(""), AddedBytes: t.written.Bytes, ReplacedFiles: t.written.Replaced}
+
+	for _, fault := range b.Faults() {
+		if t.result.DamagedFile == "" || !backupstore.IsDispensable(fault.File) {
+			t.result.DamagedFile = fault.File
+		}
+	}
 	return err
 }
 
@@ -212,12 +221,17 @@ func (t *taking) proceed() error {
 	return nil
 }
 
-// tidy removes the scheduled backups that are no longer wanted, and the objects that no backup needs.
+// tidy removes the scheduled backups that are no longer wanted, and the objects that no backup needs. It also finds the
+// backups that have lost an object.
 func (t *taking) tidy(ctx context.Context) error {
-	if t.isConfigured(t.request.Location) {
-		if err := t.location.Thin(ctx, time.Duration(t.p.Config.Backup.Keep)); err != nil {
-			return err
-		}
+	if err := t.catalog.Update(ctx, t.location, t.written); err != nil {
+		return err
 	}
-	return t.location.Sweep(ctx)
+
+	var thinning, sweeping error
+	if t.isConfigured(t.request.Location) {
+		thinning = t.catalog.Thin(ctx, time.Duration(t.p.Config.Backup.Keep), t.p.HubKey)
+	}
+	t.result.DamagedBackups, sweeping = t.catalog.Sweep(ctx)
+	return cmp.Or(thinning, sweeping)
 }

@@ -73,6 +73,7 @@ func (s *service) gather(ctx context.Context, c *rest.Call) (f *causes.Facts, un
 	}
 	if seesHub && isHub {
 		ask("sinks", func() error { return s.readSinks(ctx, c, f) })
+		ask("backups", func() error { return s.get(ctx, c, "backups", nil, &f.Backups) })
 	}
 	all.Wait()
 

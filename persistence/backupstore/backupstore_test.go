@@ -48,18 +48,28 @@ func options(files map[string]string) WriteOptions {
 	return o
 }
 
-func write(t *testing.T, l Location, o WriteOptions) (added int64) {
+func write(t *testing.T, l Location, o WriteOptions) Written {
 	t.Helper()
-	added, err := l.Write(t.Context(), o)
+	written, err := l.Write(t.Context(), o)
 	must(t, err)
-	return added
+	return written
+}
+
+// tidy does what a node does after a backup, and returns the numbers of the damaged backups.
+func tidy(t *testing.T, c *Catalog, l Location, written Written) []int64 {
+	t.Helper()
+	must(t, c.Update(t.Context(), l, written))
+	must(t, c.Thin(t.Context(), time.Hour, hubKey))
+	damaged, err := c.Sweep(t.Context())
+	must(t, err)
+	return damaged
 }
 
 func load(t *testing.T, l Location, number int) *Backup {
 	t.Helper()
 	all, err := l.List(t.Context())
 	must(t, err)
-	b, err := l.Load(t.Context(), all[number-1])
+	b, err := l.Load(t.Context(), all[slices.IndexFunc(all, func(s Summary) bool { return s.Number == int64(number) })])
 	must(t, err)
 	return b
 }
@@ -68,7 +78,8 @@ func wantFiles(t *testing.T, l Location, number int, want map[string]string) {
 	t.Helper()
 	b, dir := load(t, l, number), t.TempDir()
 	must(t, b.CheckKey(hubKey))
-	must(t, (&Reader{Location: l, Progress: io.Discard}).Extract(t.Context(), b, hubKey, dir))
+	_, err := (&Reader{Location: l, Progress: io.Discard}).Extract(t.Context(), b, hubKey, dir)
+	must(t, err)
 
 	got := map[string]string{}
 	must(t, fs.WalkDir(os.DirFS(dir), ".", func(name string, entry fs.DirEntry, err error) error {
@@ -89,7 +100,7 @@ func TestABackupAddsOnlyNewContent(t *testing.T) {
 	first := map[string]string{"log/1.sst": "aaaa", "log/2.sst": "bbbb", "empty": ""}
 	second := map[string]string{"log/1.sst": "cccc", "log/3.sst": "bbbb"} // a name repeats after a restore
 
-	if got := []int64{write(t, l, options(first)), write(t, l, options(second))}; !slices.Equal(got, []int64{8, 4}) {
+	if got := []int64{write(t, l, options(first)).Bytes, write(t, l, options(second)).Bytes}; !slices.Equal(got, []int64{8, 4}) {
 		t.Errorf("the backups have added %v bytes", got)
 	}
 	wantFiles(t, l, 1, first)
@@ -126,7 +137,7 @@ func TestAnInterruptedBackupHarmsNoOther(t *testing.T) {
 			t.Fatalf("the backup has ended with %v", err)
 		}
 
-		must(t, l.Sweep(t.Context()))
+		tidy(t, &Catalog{}, l, Written{})
 		if objects, _ := l.objects(t.Context()); len(objects) != len(first) {
 			t.Errorf("%d objects are left", len(objects))
 		}
@@ -143,7 +154,7 @@ func TestSecretsAreSealedAndListsAreSigned(t *testing.T) {
 	wantFiles(t, l, 1, files)
 
 	b, otherKey := load(t, l, 1), bytes.Repeat([]byte{8}, 32)
-	stored, err := l.readSmall(t.Context(), b.Files[0].object())
+	stored, err := l.readSmall(t.Context(), firstCopy(b.Files[0].Sum))
 	if err != nil || bytes.Contains(stored, []byte("PRIVATE")) {
 		t.Errorf("the object is %q: %v", stored, err)
 	}
@@ -163,16 +174,16 @@ func TestDamageIsFoundAndALaterBackupHealsIt(t *testing.T) {
 	write(t, l, options(files))
 	b := load(t, l, 1)
 
-	changed := l.Files.Locate(b.Files[0].object())
+	changed := l.Files.Locate(firstCopy(b.Files[0].Sum))
 	must(t, os.WriteFile(changed, []byte("1X11"), 0o600))
 	must(t, os.Chtimes(changed, time.Time{}, time.Now().Add(time.Minute)))
-	must(t, l.Files.Remove(t.Context(), b.Files[1].object()))
+	must(t, l.Files.Remove(t.Context(), firstCopy(b.Files[1].Sum)))
 
 	reader := &Reader{Location: l, Progress: io.Discard}
 	if damage, err := reader.Verify(t.Context(), b); err != nil || len(damage) != 2 {
 		t.Errorf("the damage is %v: %v", damage, err)
 	}
-	if err := reader.Extract(t.Context(), b, hubKey, t.TempDir()); !errors.Is(err, ErrDamaged) {
+	if _, err := reader.Extract(t.Context(), b, hubKey, t.TempDir()); !errors.Is(err, ErrDamaged) {
 		t.Errorf("a restore: %v", err)
 	}
 
@@ -180,15 +191,15 @@ func TestDamageIsFoundAndALaterBackupHealsIt(t *testing.T) {
 	wantFiles(t, l, 1, files)
 }
 
-func TestNoObjectIsRemovedWhileAListIsDamaged(t *testing.T) {
+func TestNoObjectIsRemovedThatADamagedListMayNeed(t *testing.T) {
 	l := newLocation(t)
 	write(t, l, options(map[string]string{"a": "1"}))
 	must(t, os.WriteFile(l.Files.Locate(load(t, l, 1).name()), []byte("junk"), 0o600))
 	write(t, l, options(map[string]string{"a": "2"}))
 
-	err := l.Sweep(t.Context())
-	if objects, _ := l.objects(t.Context()); !errors.Is(err, ErrDamaged) || len(objects) != 2 {
-		t.Errorf("%d objects are left: %v", len(objects), err)
+	damaged := tidy(t, &Catalog{}, l, Written{})
+	if objects, _ := l.objects(t.Context()); !slices.Equal(damaged, []int64{1}) || len(objects) != 2 {
+		t.Errorf("%d objects are left, and the backups %v are damaged", len(objects), damaged)
 	}
 	wantFiles(t, l, 2, map[string]string{"a": "2"})
 }
@@ -265,7 +276,7 @@ func FuzzDecodeKeepsFilesInTheirDirectory(f *testing.F) {
 		case errors.Is(err, ErrDamaged):
 		case err != nil:
 			t.Errorf("the error does not speak of damage: %v", err)
-		case !filepath.IsLocal(got.Files[0].Name) || strings.Contains(got.Files[0].object(), ".."):
+		case !filepath.IsLocal(got.Files[0].Name) || strings.Contains(firstCopy(got.Files[0].Sum), ".."):
 			t.Errorf("%+v was accepted", got.Files[0])
 		}
 	})

@@ -7,7 +7,9 @@
 // Guarantees:
 //
 //   - A list appears only when all of its objects are durable, so an interrupted backup harms no other.
-//   - An object is removed only if every list could be read, and none needs the object.
+//   - An object is removed only if no list needs it. A list that cannot be read may need any object that is older.
+//   - A file that fails its own checksums is never listed as intact, and thinning keeps its last good copy.
+//   - No intact object is written twice under one name, so a bucket may forbid overwrites.
 //   - Only the hub that owns the location writes to it.
 //   - No secret file is stored unsealed, and nobody without the hub key can change a backup unnoticed.
 package backupstore

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"slices"
 	"strings"
 )
@@ -25,38 +26,35 @@ type storedCopy struct {
 	backup int64
 }
 
-// NewFinder reads the lists that are signed with a hub key, and skips all others. The finder owns the location, and
-// the caller must close the finder if there is no error.
-func NewFinder(ctx context.Context, l Location, hubKey []byte) (*Finder, error) {
+// NewFinder reads the lists that isTrusted accepts, and skips all others. The finder owns the location, and the caller
+// must close the finder if there is no error.
+func NewFinder(ctx context.Context, l Location, isTrusted func(*Backup) bool) (*Finder, error) {
 	f := &Finder{reader: Reader{Location: l, Progress: io.Discard}, copies: map[string][]storedCopy{}}
-	if err := f.index(ctx, hubKey); err != nil {
+	if err := f.index(ctx, isTrusted); err != nil {
 		f.Close()
 		return nil, err
 	}
 	return f, nil
 }
 
-func (f *Finder) index(ctx context.Context, hubKey []byte) error {
-	all, err := f.reader.List(ctx)
+func (f *Finder) index(ctx context.Context, isTrusted func(*Backup) bool) error {
+	lists, err := f.reader.lists(ctx)
 	if err != nil {
 		return err
 	}
 
-	for _, s := range slices.Backward(all) {
-		if s.Problem != "" {
-			continue
-		}
-		b, err := f.reader.Load(ctx, s)
-		if err != nil {
+	for _, list := range slices.Backward(lists) {
+		_, b, err := f.reader.summarize(ctx, list)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) { // the hub may just have removed the list
 			return err
 		}
-		if b.CheckKey(hubKey) != nil {
+		if b == nil || !isTrusted(b) {
 			continue
 		}
 
 		for _, file := range b.Files {
 			isKnown := slices.ContainsFunc(f.copies[file.Name], func(c storedCopy) bool { return c.Sum == file.Sum })
-			if !isKnown && !file.Sealed {
+			if !isKnown && !file.Sealed && file.Damage == "" {
 				f.copies[file.Name] = append(f.copies[file.Name], storedCopy{file, b.Number})
 			}
 		}
@@ -103,13 +101,13 @@ func (f *Finder) examine(ctx context.Context, file *File, check func(io.ReaderAt
 		return err
 	}
 
-	object, err := f.reader.Files.Open(ctx, file.object())
+	object, _, err := f.reader.open(ctx, file.Sum)
 	if err != nil {
 		return err
 	}
 	defer object.Close()
 
-	damage, err := findDamage(object, check)
+	damage, err := object.findDamage(check)
 	if damage != nil {
 		return fmt.Errorf("%w: %w", ErrDamaged, damage)
 	}

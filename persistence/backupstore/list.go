@@ -21,14 +21,10 @@ const (
 	// maxListBytes is enough for about two million files.
 	maxListBytes = 256 << 20
 
-	listsFolder   = "lists/"
-	objectsFolder = "objects/"
+	listsFolder = "lists/"
 )
 
-var (
-	listName   = regexp.MustCompile(`^` + listsFolder + `(\d{8,12})-\d{8}T\d{6}Z\.json\.gz$`)
-	objectName = regexp.MustCompile(`^` + objectsFolder + `[0-9a-f]{2}/[0-9a-f]{64}$`)
-)
+var listName = regexp.MustCompile(`^` + listsFolder + `(\d{8,12})-\d{8}T\d{6}Z\.json\.gz$`)
 
 // ErrDamaged means that a list or an object is missing, or is not what was written.
 var ErrDamaged = errors.New("the backup is damaged")
@@ -50,6 +46,8 @@ type Backup struct {
 	KeyID  string `json:"keyId"`
 
 	Files []File `json:"files"`
+	// Missing names the files that the hub should have had, but could not read.
+	Missing []string `json:"missing,omitempty"`
 
 	// The stored form, after decode.
 	signed    []byte
@@ -64,9 +62,9 @@ type File struct {
 	Size   int64  `json:"size"`
 	Sum    string `json:"sha256"`
 	Sealed bool   `json:"sealed,omitempty"`
+	// Damage says why the file did not pass its own checksums on the hub. The object has the file as it was.
+	Damage string `json:"damage,omitempty"`
 }
-
-func (f *File) object() string { return objectsFolder + f.Sum[:2] + "/" + f.Sum }
 
 // Bytes returns the size of all files.
 func (b *Backup) Bytes() (total int64) {
@@ -79,6 +77,9 @@ func (b *Backup) Bytes() (total int64) {
 func (b *Backup) name() string {
 	return fmt.Sprintf("%s%08d-%s.json.gz", listsFolder, b.Number, b.Created.UTC().Format("20060102T150405Z"))
 }
+
+// ListPattern returns the shell's pattern for the list of a backup within its location.
+func ListPattern(number int64) string { return fmt.Sprintf("%s%08d-*", listsFolder, number) }
 
 // numberOf returns the number in the name of a list, or 0 for any other name.
 func numberOf(name string) int64 {
@@ -150,7 +151,7 @@ func decode(name string, packed []byte) (*Backup, error) {
 
 	for i := range b.Files {
 		f := &b.Files[i]
-		isObject := len(f.Sum) == 2*sha256.Size && objectName.MatchString(f.object()) && f.Size >= 0
+		isObject := len(f.Sum) == 2*sha256.Size && objectName.MatchString(firstCopy(f.Sum)) && f.Size >= 0
 		if !isObject || !filepath.IsLocal(filepath.FromSlash(f.Name)) {
 			return nil, damaged(fmt.Errorf("the entry for %.200q is invalid", f.Name))
 		}

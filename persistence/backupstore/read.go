@@ -2,6 +2,7 @@ package backupstore
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/internal/wholefile"
+	"github.com/gemello/gemello/persistence/destination"
 )
 
 // Reader reads the objects of backups, and compares each with its checksum. One goroutine uses it at a time.
@@ -24,15 +26,32 @@ type Reader struct {
 	Location
 	// Progress gets the bytes that are read.
 	Progress io.Writer
+	// Salvages makes a restore accept a file of the log that was already damaged on the hub.
+	Salvages bool
 
 	buffer   []byte
-	verified map[string]error // by object
+	stored   objectSet
+	verified map[string]error // by checksum
 }
 
-// read writes the object of a file to w. If the error wraps [ErrDamaged], w has got wrong bytes.
+// open opens the newest copy of an object, and returns where that is.
+func (r *Reader) open(ctx context.Context, sum string) (object *watchedFile, where string, err error) {
+	if r.stored == nil {
+		stored, err := r.objects(ctx)
+		if err != nil {
+			return nil, "", err
+		}
+		r.stored, r.verified = stored, map[string]error{}
+	}
+
+	name := r.stored.newest(sum).Name
+	object, err = watch(ctx, func(ctx context.Context) (destination.File, error) { return r.Files.Open(ctx, name) })
+	return object, r.Files.Locate(name), err
+}
+
+// read writes the object of a file to w. If the error wraps [ErrDamaged], w may have got wrong bytes.
 func (r *Reader) read(ctx context.Context, f *File, w io.Writer) error {
-	where := r.Files.Locate(f.object())
-	object, err := r.Files.Open(ctx, f.object())
+	object, where, err := r.open(ctx, f.Sum)
 	if errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%w: its file %s is missing (%s)", ErrDamaged, f.Name, where)
 	}
@@ -45,70 +64,122 @@ func (r *Reader) read(ctx context.Context, f *File, w io.Writer) error {
 		r.buffer = make([]byte, copyBytes)
 	}
 	sum := sha256.New()
-	if err := copyFile(io.MultiWriter(sum, w, r.Progress), object, r.buffer, ctx.Err); err != nil {
+	switch err := copyFile(io.MultiWriter(sum, w, r.Progress), object, r.buffer, ctx.Err); {
+	case object.hasBadSector():
+		return fmt.Errorf("%w: the disk cannot read its file %s (%s)", ErrDamaged, f.Name, where)
+	case err != nil:
 		return fmt.Errorf("cannot copy the file %s from %s: %w", f.Name, where, err)
-	}
-
-	if hex.EncodeToString(sum.Sum(nil)) != f.Sum {
+	case hex.EncodeToString(sum.Sum(nil)) != f.Sum:
 		return fmt.Errorf("%w: its file %s does not match its checksum (%s)", ErrDamaged, f.Name, where)
 	}
+
+	r.verified[f.Sum] = nil
 	return nil
 }
 
-// Verify returns an error for each damaged file of a backup. It reads an object only once for all backups.
-func (r *Reader) Verify(ctx context.Context, b *Backup) (damage []error, err error) {
-	if r.verified == nil {
-		r.verified = map[string]error{}
+// verify is like read, but reads an object only once for all backups.
+func (r *Reader) verify(ctx context.Context, f *File) error {
+	err, isKnown := r.verified[f.Sum]
+	if !isKnown {
+		err = r.read(ctx, f, io.Discard)
 	}
+	if IsUnreadable(err) {
+		r.verified[f.Sum] = err
+	}
+	return err
+}
 
+// Verify returns all files that a backup cannot give back intact.
+func (r *Reader) Verify(ctx context.Context, b *Backup) ([]Fault, error) {
+	faults := b.Faults()
 	for i := range b.Files {
 		f := &b.Files[i]
-		err, known := r.verified[f.Sum]
-		if !known {
-			err = r.read(ctx, f, io.Discard)
-			r.verified[f.Sum] = err
+		if f.Damage != "" {
+			continue
 		}
 
-		switch {
-		case errors.Is(err, ErrDamaged):
-			damage = append(damage, err)
-		case err != nil:
+		if err := r.verify(ctx, f); IsUnreadable(err) {
+			faults = append(faults, Fault{File: f.Name, Err: err})
+		} else if err != nil {
 			return nil, err
 		}
 	}
-	return damage, nil
+	return faults, nil
 }
 
-// Extract writes the files of a backup into a directory, and makes them durable.
-func (r *Reader) Extract(ctx context.Context, b *Backup, hubKey []byte, dir string) error {
-	sealer, err := credential.NewSealer(hubKey, rand.Reader)
-	if err != nil {
-		return err
+// ReportDamage makes the next backup store the objects again that Verify has found damaged, if the hub still has their
+// files. With ofLists, that backup also reads all lists again. ReportDamage writes to the location.
+func (r *Reader) ReportDamage(ctx context.Context, ofLists bool) error {
+	var sums []string
+	if ofLists {
+		sums = append(sums, suspectLists)
 	}
+	for sum, err := range r.verified {
+		if errors.Is(err, ErrDamaged) && len(r.stored[sum]) > 0 { // a backup notices a missing object by itself
+			sums = append(sums, sum)
+		}
+	}
+	return r.suspect(ctx, sums)
+}
 
+// Rehearse is like [Reader.Extract], but writes nothing.
+func (r *Reader) Rehearse(ctx context.Context, b *Backup, hubKey []byte) (omitted []Fault, err error) {
+	return r.restore(b, hubKey, func(f *File) error { return r.verify(ctx, f) })
+}
+
+// Extract writes the files of a backup into a directory, and makes them durable. It leaves out the dispensable files
+// that are damaged, and returns them. If hubKey is nil, it also leaves out the sealed files.
+func (r *Reader) Extract(ctx context.Context, b *Backup, hubKey []byte, dir string) (omitted []Fault, err error) {
 	folders := map[string]bool{}
-	for i := range b.Files {
-		f := &b.Files[i]
+	omitted, err = r.restore(b, hubKey, func(f *File) error {
 		name := filepath.Clean(filepath.FromSlash(f.Name))
-		if err := r.extract(ctx, f, sealer, filepath.Join(dir, name)); err != nil {
-			return err
+		for folder := name; folder != "."; {
+			folder = filepath.Dir(folder)
+			folders[folder] = true
 		}
-
-		for name != "." {
-			name = filepath.Dir(name)
-			folders[name] = true
-		}
+		return r.extract(ctx, f, hubKey, filepath.Join(dir, name))
+	})
+	if err != nil {
+		return nil, err
 	}
 
 	for name := range folders {
 		if err := wholefile.SyncDir(filepath.Join(dir, name)); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	return nil
+	return omitted, nil
 }
 
-func (r *Reader) extract(ctx context.Context, f *File, sealer *credential.Sealer, path string) error {
+// restore calls take for each file that a restore needs, and decides what a damaged file costs.
+func (r *Reader) restore(b *Backup, hubKey []byte, take func(*File) error) (omitted []Fault, _ error) {
+	for _, fault := range b.Faults() {
+		if IsDispensable(fault.File) {
+			omitted = append(omitted, fault)
+		} else if !r.Salvages {
+			return nil, fault.Err
+		}
+	}
+
+	for i := range b.Files {
+		f := &b.Files[i]
+		isOmitted := f.Damage != "" && IsDispensable(f.Name)
+		if isOmitted || (f.Sealed && hubKey == nil) {
+			continue
+		}
+
+		// An archived object is not lost, so a restore must not go on without it.
+		if err := take(f); errors.Is(err, ErrDamaged) && IsDispensable(f.Name) {
+			omitted = append(omitted, Fault{File: f.Name, Err: err})
+		} else if err != nil {
+			return nil, err
+		}
+	}
+	return omitted, nil
+}
+
+// extract leaves no file behind if it fails.
+func (r *Reader) extract(ctx context.Context, f *File, hubKey []byte, path string) error {
 	if strings.HasSuffix(f.Name, "/") {
 		return os.MkdirAll(path, 0o700)
 	}
@@ -121,19 +192,26 @@ func (r *Reader) extract(ctx context.Context, f *File, sealer *credential.Sealer
 	}
 
 	if f.Sealed {
-		err = r.unseal(ctx, f, sealer, file)
+		err = r.unseal(ctx, f, hubKey, file)
 	} else {
 		err = r.read(ctx, f, file)
 	}
-	if err := errors.Join(err, file.Sync(), file.Close()); err != nil || f.Modified == 0 {
-		return err
+	if err := errors.Join(err, file.Sync(), file.Close()); err != nil {
+		return cmp.Or(os.Remove(path), err)
+	}
+	if f.Modified == 0 {
+		return nil
 	}
 
 	// An upload keeps its properties only as long as it keeps its time.
 	return os.Chtimes(path, time.Time{}, time.Unix(0, f.Modified))
 }
 
-func (r *Reader) unseal(ctx context.Context, f *File, sealer *credential.Sealer, w io.Writer) error {
+func (r *Reader) unseal(ctx context.Context, f *File, hubKey []byte, w io.Writer) error {
+	sealer, err := credential.NewSealer(hubKey, rand.Reader)
+	if err != nil {
+		return err
+	}
 	var sealed bytes.Buffer
 	if err := r.read(ctx, f, &sealed); err != nil {
 		return err

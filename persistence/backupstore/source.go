@@ -3,8 +3,11 @@ package backupstore
 import (
 	"bytes"
 	"context"
+	"errors"
 	"io"
+	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/gemello/gemello/persistence/destination"
@@ -23,7 +26,8 @@ type Source struct {
 
 	// Secret files are sealed. They must be small.
 	Secret bool
-	// MayVanish leaves the file out if it no longer exists, as an upload that its owner has deleted.
+	// MayVanish leaves the file out if it no longer exists, as an upload that its owner has deleted. If the file has
+	// a Check, the hub still needs it, so the list notes that it is missing.
 	MayVanish bool
 }
 
@@ -47,26 +51,29 @@ type memoryFile struct{ *bytes.Reader }
 
 func (memoryFile) Close() error { return nil }
 
-// findDamage returns what a check, which may be nil, finds wrong with a file. A read that fails is no sign of damage,
-// and is returned as err.
-func findDamage(f destination.File, check func(io.ReaderAt, int64) error) (damage, err error) {
-	if check == nil {
-		return nil, nil
-	}
-
-	watched := &watchedFile{File: f}
-	damage = check(watched, f.Size())
-	if failure := watched.failure.Load(); failure != nil {
-		return nil, *failure
-	}
-	return damage, nil
-}
-
-// watchedFile remembers a read that has failed.
+// watchedFile is an open file that remembers a read that has failed. Its reads end with the context of [watch].
 type watchedFile struct {
 	destination.File
 	failure atomic.Pointer[error]
+	close   func() error
 }
+
+// watch opens a file.
+func watch(ctx context.Context, open func(context.Context) (destination.File, error)) (*watchedFile, error) {
+	f, err := open(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	closeOnce := sync.OnceValue(f.Close)
+	stop := context.AfterFunc(ctx, func() { _ = closeOnce() }) // the file is only read
+	return &watchedFile{File: f, close: func() error {
+		stop()
+		return closeOnce()
+	}}, nil
+}
+
+func (f *watchedFile) Close() error { return f.close() }
 
 func (f *watchedFile) ReadAt(p []byte, offset int64) (int, error) {
 	n, err := f.File.ReadAt(p, offset)
@@ -75,6 +82,26 @@ func (f *watchedFile) ReadAt(p []byte, offset int64) (int, error) {
 		f.failure.Store(&err)
 	}
 	return n, err
+}
+
+// hasBadSector reports whether the disk has failed to read a part of the file.
+func (f *watchedFile) hasBadSector() bool {
+	failure := f.failure.Load()
+	return failure != nil && errors.Is(*failure, syscall.EIO)
+}
+
+// findDamage returns what a check, which may be nil, finds wrong with the file. A read that fails is no sign of damage,
+// and is returned as err.
+func (f *watchedFile) findDamage(check func(io.ReaderAt, int64) error) (damage, err error) {
+	if check == nil {
+		return nil, nil
+	}
+
+	damage = check(f, f.Size())
+	if failure := f.failure.Load(); failure != nil {
+		return nil, *failure
+	}
+	return damage, nil
 }
 
 // copyBytes is the most that one read takes. In a bucket, each read is a request.

@@ -3,9 +3,12 @@ package backupstore
 import (
 	"context"
 	"errors"
-	"fmt"
+	"path"
 	"slices"
+	"strings"
 	"time"
+
+	"github.com/gemello/gemello/persistence/destination"
 )
 
 // leastKept is how many of the newest scheduled backups stay, however old they seem. A clock that jumps must not
@@ -53,50 +56,82 @@ func expendable(all []Summary, keep time.Duration) (list []Summary) {
 	return list
 }
 
-// Thin removes the lists of the scheduled backups that are no longer wanted. [Location.Sweep] frees their space.
-func (l Location) Thin(ctx context.Context, keep time.Duration) error {
-	all, err := l.List(ctx)
+// Thin removes the lists of the scheduled backups that are no longer wanted, as far as the location's locks allow.
+// [Catalog.Sweep] frees their space.
+//
+// The backups of another hub key stay. They alone have the secrets of a hub that was restored without its key.
+func (c *Catalog) Thin(ctx context.Context, keep time.Duration, hubKey []byte) error {
+	own := slices.DeleteFunc(slices.Clone(c.lists), func(s Summary) bool { return !s.HasKey(hubKey) })
+	precious, err := c.lastGoodCopies(ctx, own)
 	if err != nil {
 		return err
 	}
 
-	for _, s := range expendable(all, keep) {
-		if err := l.Files.Remove(ctx, s.name); err != nil {
+	for _, s := range expendable(own, keep) {
+		b, err := c.load(ctx, s)
+		if err != nil {
 			return err
+		}
+		if b == nil || precious[s.Number] {
+			continue
+		}
+
+		switch err := c.location.Files.Remove(ctx, s.stored.Name); {
+		case errors.Is(err, destination.ErrLocked): // a later backup tries again
+		case err != nil:
+			return err
+		default:
+			c.count(b, -1)
+			c.lists = slices.DeleteFunc(c.lists, func(kept Summary) bool { return kept.stored.Name == s.stored.Name })
 		}
 	}
 	return nil
 }
 
-// Sweep removes the objects that no backup needs.
-func (l Location) Sweep(ctx context.Context) error {
-	unused, err := l.objects(ctx)
-	if err != nil {
-		return err
-	}
-	names, err := l.listNames(ctx)
-	if err != nil {
-		return err
+// lastGoodCopies returns the numbers of the backups that must stay because the hub has damaged or lost files. For each
+// such file, that is the newest backup with a good copy. If the newest backup cannot be restored, it is also the newest
+// one that can.
+func (c *Catalog) lastGoodCopies(ctx context.Context, all []Summary) (map[int64]bool, error) {
+	if len(all) == 0 || all[len(all)-1].DamagedFiles == 0 {
+		return nil, nil
 	}
 
-	for _, name := range names {
-		b, err := l.load(ctx, name)
-		if errors.Is(err, ErrDamaged) {
-			return fmt.Errorf("%w; delete that file, so that the space of old backups can be freed", err)
-		}
+	precious := map[int64]bool{}
+	var lacking map[string]bool
+	hasRestorable := false
+	for _, s := range slices.Backward(all) {
+		b, err := c.load(ctx, s)
 		if err != nil {
-			return err
+			return nil, err
+		}
+		if b == nil {
+			continue
+		}
+
+		if lacking == nil {
+			lacking = map[string]bool{}
+			for _, fault := range b.Faults() {
+				lacking[identity(fault.File)] = true
+			}
 		}
 
 		for i := range b.Files {
-			delete(unused, b.Files[i].object())
+			if f := &b.Files[i]; lacking[identity(f.Name)] && f.Damage == "" {
+				precious[s.Number], lacking[identity(f.Name)] = true, false
+			}
+		}
+		if !hasRestorable && b.HasSoundLog() {
+			precious[s.Number], hasRestorable = true, true
 		}
 	}
+	return precious, nil
+}
 
-	for name := range unused {
-		if err := l.Files.Remove(ctx, name); err != nil {
-			return err
-		}
+// identity returns what tells a file from all others. The history moves a file to the folder of its day, but never
+// uses a base name twice.
+func identity(name string) string {
+	if strings.HasPrefix(name, "history/") {
+		return path.Base(name)
 	}
-	return nil
+	return name
 }

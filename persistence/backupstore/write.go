@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/rand"
+	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -12,6 +12,7 @@ import (
 	"hash/crc32"
 	"io"
 	"io/fs"
+	"maps"
 	"slices"
 	"time"
 
@@ -28,7 +29,7 @@ const checkedWithin = 7 * 24
 
 // WriteOptions say what [Location.Write] stores. All fields are required.
 type WriteOptions struct {
-	// Backup has all fields but Version, Number, KeyID and Files, which Write sets.
+	// Backup has all fields but Version, Number, KeyID, Files and Missing, which Write sets.
 	Backup  *Backup
 	Sources []Source
 	HubKey  []byte
@@ -39,53 +40,73 @@ type WriteOptions struct {
 	Proceed func() error
 }
 
-// Write adds a backup to a location that the hub has claimed, and returns how many bytes it has added. After an
-// error, the next backup reuses the objects that were stored, or [Location.Sweep] removes them.
-//
-// It copies one file at a time, so that a small node keeps a processor for its devices.
-func (l Location) Write(ctx context.Context, o WriteOptions) (added int64, err error) {
-	w := &writer{Location: l, WriteOptions: o, buffer: make([]byte, copyBytes)}
-	if err := w.begin(ctx); err != nil {
-		return 0, err
-	}
-	if err := o.CheckRoom(w.leastToAdd()); err != nil {
-		return 0, err
-	}
+// Written says what a backup has done at its location.
+type Written struct {
+	Bytes int64 // that the location lacked
+	// Replaced counts the objects of the previous backup that were damaged or had vanished, and were stored again.
+	Replaced int
 
-	for i := range o.Sources {
-		s := &o.Sources[i]
-		switch f, err := w.store(ctx, s); {
-		case s.MayVanish && errors.Is(err, errVanished):
-		case err != nil:
-			return w.added, fmt.Errorf("cannot back up the file %s: %w", s.Name, err)
-		default:
-			o.Backup.Files = append(o.Backup.Files, f)
-		}
-	}
-	return w.added, w.finish(ctx)
+	damaged       map[string]bool // the checksums of the objects that remain damaged
+	suspectsLists bool
 }
 
-var errVanished = errors.New("the file no longer exists")
+// Write adds a backup to a location that the hub has claimed. After an error, the next backup reuses the objects that
+// were stored, or [Catalog.Sweep] removes them.
+//
+// It copies one file at a time, so that a small node keeps a processor for its devices.
+func (l Location) Write(ctx context.Context, o WriteOptions) (Written, error) {
+	w := &writer{Location: l, WriteOptions: o, buffer: make([]byte, copyBytes), Written: Written{damaged: map[string]bool{}}}
+	err := w.run(ctx)
+	return w.Written, err
+}
+
+var (
+	errVanished  = errors.New("the file no longer exists")
+	errBadSector = errors.New("the disk cannot read the file")
+)
 
 // writer is the state of one call of [Location.Write].
 type writer struct {
 	Location
 	WriteOptions
-	sealer *credential.Sealer
+	Written
 	buffer []byte
 
-	stored  map[string]destination.Info // the objects
-	doubted map[string]bool             // those that must be read before they are reused
-	known   map[string]File             // the files of the previous backup whose modification times can be trusted
-	added   int64
+	stored   objectSet
+	withheld map[string]bool // the checksums of the objects that the location does not give out now
+	previous map[string]bool // those of the previous backup's objects
+	known    map[string]File // the files of the previous backup whose modification times can be trusted
+}
+
+func (w *writer) run(ctx context.Context) error {
+	if err := w.begin(ctx); err != nil {
+		return err
+	}
+	if err := w.CheckRoom(w.leastToAdd()); err != nil {
+		return err
+	}
+
+	b := w.Backup
+	for i := range w.Sources {
+		s := &w.Sources[i]
+		f, err := w.store(ctx, s)
+		hasVanished := s.MayVanish && errors.Is(err, errVanished)
+
+		switch {
+		case hasVanished && s.Check == nil: // its owner has deleted it
+		case hasVanished || (errors.Is(err, errBadSector) && IsDispensable(s.Name)):
+			b.Missing = append(b.Missing, s.Name)
+		case err != nil:
+			return fmt.Errorf("cannot back up the file %s: %w", s.Name, err)
+		default:
+			b.Files = append(b.Files, f)
+		}
+	}
+	return w.finish(ctx)
 }
 
 // begin finds out what the location has.
 func (w *writer) begin(ctx context.Context) (err error) {
-	w.sealer, err = credential.NewSealer(w.HubKey, rand.Reader)
-	if err != nil {
-		return err
-	}
 	if err := w.Files.Prepare(ctx, ""); err != nil { // removes what a killed node was writing
 		return err
 	}
@@ -93,63 +114,70 @@ func (w *writer) begin(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-
-	previous, highest, err := w.newest(ctx)
+	lists, err := w.lists(ctx)
 	if err != nil {
 		return err
 	}
-	w.Backup.Version, w.Backup.Number, w.Backup.KeyID = formatVersion, highest+1, sign(w.HubKey, nil)
-	if err := w.doubt(ctx); err != nil {
+
+	var last destination.Info
+	if len(lists) > 0 {
+		last = lists[len(lists)-1]
+	}
+	w.Backup.Version, w.Backup.Number, w.Backup.KeyID = formatVersion, numberOf(last.Name)+1, sign(w.HubKey, nil)
+	if err := w.checkObjects(ctx, last.Modified); err != nil {
 		return err
 	}
 
-	w.known = map[string]File{}
+	w.known, w.previous = map[string]File{}, map[string]bool{}
+	previous, err := w.newest(ctx, lists)
 	if previous == nil || previous.CheckKey(w.HubKey) != nil {
-		return nil
+		return err
 	}
 	for _, f := range previous.Files {
-		if f.Modified != 0 && f.Modified < previous.Created.Add(-coarsestClock).UnixNano() {
+		w.previous[f.Sum] = true
+
+		// A damaged file is read again each time, because its owner may have put a good copy in its place.
+		isOld := f.Modified != 0 && f.Modified < previous.Created.Add(-coarsestClock).UnixNano()
+		if isOld && f.Damage == "" {
 			w.known[f.Name] = f
 		}
 	}
 	return nil
 }
 
-// has reports whether the location has the object of a file.
-func (w *writer) has(f *File) bool {
-	object, found := w.stored[f.object()]
-	return found && object.Size == f.Size
-}
-
-// doubt chooses the objects that this backup checks: those that have changed since the previous backup, and a share
-// of the others, against decay. Otherwise one bad object would spoil all later backups.
-func (w *writer) doubt(ctx context.Context) error {
-	lists, err := w.Files.List(ctx, listsFolder)
-	var previous time.Time // by the location's clock
-	if len(lists) > 0 {
-		previous = lists[len(lists)-1].Modified
+// checkObjects reads the objects that are suspects or have changed since the previous backup, by the location's clock,
+// and a share of the others, against decay. Otherwise one bad object would spoil all later backups.
+func (w *writer) checkObjects(ctx context.Context, previous time.Time) error {
+	suspects, err := w.suspects(ctx)
+	if err != nil {
+		return err
 	}
 
-	w.doubted = map[string]bool{}
-	for name, object := range w.stored {
-		hasTurn := int64(crc32.ChecksumIEEE([]byte(name)))%checkedWithin == w.Backup.Number%checkedWithin
-		w.doubted[name] = hasTurn || object.Modified.After(previous)
-	}
-	return err
-}
+	w.withheld, w.suspectsLists = map[string]bool{}, suspects[suspectLists]
+	reader := Reader{Location: w.Location, Progress: io.Discard, buffer: w.buffer, stored: w.stored, verified: map[string]error{}}
+	for sum := range w.stored {
+		object := w.stored.newest(sum)
+		hasTurn := int64(crc32.ChecksumIEEE([]byte(sum)))%checkedWithin == w.Backup.Number%checkedWithin
+		if isDoubted := suspects[sum] || hasTurn || object.Modified.After(previous); !isDoubted {
+			continue
+		}
 
-// canReuse is like has, but reads an object that is in doubt.
-func (w *writer) canReuse(ctx context.Context, f *File) bool {
-	if name := f.object(); w.has(f) && w.doubted[name] {
-		w.doubted[name] = false
-
-		// After any error, storing the object again does no harm.
-		reader := Reader{Location: w.Location, Progress: io.Discard, buffer: w.buffer}
-		if reader.read(ctx, f, io.Discard) != nil {
-			delete(w.stored, name)
+		switch err := reader.read(ctx, &File{Name: object.Name, Sum: sum}, io.Discard); {
+		case errors.Is(err, ErrDamaged):
+			w.damaged[sum] = true
+		case IsUnreadable(err) || errors.Is(err, destination.ErrRefused) || errors.Is(err, fs.ErrPermission):
+			w.withheld[sum] = true
+		case err != nil:
+			return err
 		}
 	}
-	return w.has(f)
+	return nil
+}
+
+// has reports whether the location has a usable object for a file.
+func (w *writer) has(f *File) bool {
+	object := w.stored.newest(f.Sum)
+	return object.Size == f.Size && !object.Archived && !w.withheld[f.Sum] && !w.damaged[f.Sum]
 }
 
 // unchanged returns the file of the previous backup that a source still is. That saves reading the whole hub each hour.
@@ -162,8 +190,8 @@ func (w *writer) unchanged(s *Source) (File, bool) {
 // leastToAdd returns the size of the sources that the location certainly lacks.
 func (w *writer) leastToAdd() (total int64) {
 	sizes := map[int64]bool{}
-	for _, object := range w.stored {
-		sizes[object.Size] = true
+	for sum := range w.stored {
+		sizes[w.stored.newest(sum).Size] = true
 	}
 
 	for i := range w.Sources {
@@ -176,11 +204,11 @@ func (w *writer) leastToAdd() (total int64) {
 
 // store makes sure that the location has the object for a source.
 func (w *writer) store(ctx context.Context, s *Source) (File, error) {
-	if f, ok := w.unchanged(s); ok && w.canReuse(ctx, &f) {
+	if f, ok := w.unchanged(s); ok && w.has(&f) {
 		return f, nil
 	}
 
-	content, err := w.open(ctx, s)
+	content, err := watch(ctx, func(ctx context.Context) (destination.File, error) { return w.open(ctx, s) })
 	if err != nil {
 		return File{}, err
 	}
@@ -191,22 +219,50 @@ func (w *writer) store(ctx context.Context, s *Source) (File, error) {
 		f.Modified = s.Modified.UnixNano()
 	}
 	f.Sum, err = w.copy(ctx, io.Discard, content)
-	if err != nil || w.canReuse(ctx, &f) {
+	if content.hasBadSector() {
+		return f, fmt.Errorf("%w: %w", errBadSector, err)
+	}
+	if err != nil {
 		return f, err
 	}
 
-	err = w.Files.Put(ctx, f.object(), "application/octet-stream", func(to io.Writer) error {
+	damage, err := content.findDamage(s.Check)
+	if damage != nil {
+		f.Damage = fmt.Sprintf("%.200s", damage)
+	}
+	if err != nil || w.has(&f) {
+		return f, err
+	}
+	return f, w.upload(ctx, &f, content)
+}
+
+// upload stores the object of a file. It replaces only a copy that is damaged.
+func (w *writer) upload(ctx context.Context, f *File, content destination.File) error {
+	object := w.stored.newest(f.Sum)
+	name, isIntact := object.Name, object.Archived || w.withheld[f.Sum]
+	if isIntact {
+		name = nextCopy(name)
+	}
+
+	name, err := w.put(ctx, name, nextCopy(name), "application/octet-stream", func(to io.Writer) error {
 		sum, err := w.copy(ctx, to, content)
 		if err == nil && sum != f.Sum {
 			return errors.New("the file has changed while it was being read; if this repeats, check the disk and the memory")
 		}
 		return err
 	})
-	if err == nil {
-		w.stored[f.object()] = destination.Info{Size: f.Size}
-		w.added += f.Size
+	if err != nil {
+		return err
 	}
-	return f, err
+
+	w.stored[f.Sum] = []destination.Info{{Name: name, Size: f.Size}}
+	delete(w.damaged, f.Sum)
+	delete(w.withheld, f.Sum)
+	w.Bytes += f.Size
+	if w.previous[f.Sum] && !isIntact {
+		w.Replaced++
+	}
+	return nil
 }
 
 // open returns the content of the object for a source.
@@ -224,8 +280,21 @@ func (w *writer) open(ctx context.Context, s *Source) (destination.File, error) 
 	if err := copyFile(&secret, content, w.buffer, ctx.Err); err != nil {
 		return nil, err
 	}
-	sealed, err := w.sealer.Seal(secret.Bytes(), sealContext(s.Name))
+	sealed, err := seal(w.HubKey, s.Name, secret.Bytes())
 	return memoryFile{bytes.NewReader(sealed)}, err
+}
+
+// seal derives the nonce from the file. The same file then gives the same object, which a later backup can store again
+// for the earlier ones. Different files still get different nonces.
+func seal(hubKey []byte, name string, secret []byte) ([]byte, error) {
+	nonce := hmac.New(sha256.New, hubKey)
+	fmt.Fprintf(nonce, "gemello backup nonce\x00%s\x00%s", name, secret)
+
+	sealer, err := credential.NewSealer(hubKey, bytes.NewReader(nonce.Sum(nil)))
+	if err != nil {
+		return nil, err
+	}
+	return sealer.Seal(secret, sealContext(name))
 }
 
 func sealContext(name string) string { return "backup/" + name }
@@ -252,5 +321,26 @@ func (w *writer) finish(ctx context.Context) (err error) {
 		return fmt.Errorf("files have disappeared from %s during the backup; check that nothing else writes there, and try again", w.Files.Locate(""))
 	}
 
-	return w.Files.Put(ctx, b.name(), "application/gzip", func(to io.Writer) error { return b.encode(to, w.HubKey) })
+	w.renewSuspects(ctx)
+
+	err = w.Files.Put(ctx, b.name(), "application/gzip", func(to io.Writer) error { return b.encode(to, w.HubKey) })
+	if errors.Is(err, destination.ErrRefused) {
+		// A locked bucket refuses the repetition of an upload whose answer was lost.
+		if stored, _ := w.load(ctx, b.name()); stored != nil && stored.Created.Equal(b.Created) {
+			return nil
+		}
+	}
+	return err
+}
+
+// renewSuspects leaves a note for each object that remains damaged, and no other. A backup does not depend on the
+// notes, so it ignores their errors.
+func (w *writer) renewSuspects(ctx context.Context) {
+	suspects, _ := w.suspects(ctx)
+	for sum := range suspects {
+		if !w.damaged[sum] {
+			_ = w.Files.Remove(ctx, suspectsFolder+sum)
+		}
+	}
+	_ = w.suspect(ctx, slices.Collect(maps.Keys(w.damaged)))
 }

@@ -56,7 +56,8 @@ func (l *life) checkQuiet() {
 
 	problems := l.listProblems()
 	for _, p := range slices.Concat(problems.Problems, problems.Dismissed) {
-		if !l.isFaultOfDevices(p) {
+		lacksBackup := p.Code == "noBackup" && !l.hasSeparateLog() && len(l.exact.complete) == 0
+		if !lacksBackup && !l.isFaultOfDevices(p) {
 			complain(p.Subject, "problems", p.Code+": "+p.Message)
 		}
 	}

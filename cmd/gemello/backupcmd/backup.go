@@ -84,7 +84,8 @@ func takeFile(ctx context.Context, f *cli.AdminFlags, c *cli.AdminClient, name s
 func newBackupVerifyCmd(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "verify LOCATION|FILE", Short: "Check that backups are complete and undamaged", Args: cobra.ExactArgs(1),
-		Long:    "Read every file of the exact backups in a folder or a bucket, or a backup file, and compare it with its checksum.",
+		Long: "Read every file of the exact backups in a folder or a bucket, or a backup file, and compare it with its checksum. " +
+			"The command notes damaged files at the location, so that the next backup stores them again.",
 		Example: "gemello backup verify /mnt/backups/hub\ngemello backup verify hub.backup",
 	}
 	asJSON := cmd.Flags().Bool("json", false, "print the output as JSON")

@@ -2,13 +2,10 @@ package backupcmd
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"net/http"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -53,8 +50,14 @@ func takeExact(ctx context.Context, f *cli.AdminFlags, c *cli.AdminClient, r bac
 	if !made.WithKey {
 		text += "a restore needs the hub key, so keep a copy of the file hub.key apart from the node and its backups\n"
 	}
+	if made.ReplacedFiles > 0 {
+		text += fmt.Sprintf("the backup has replaced %s at the location; check its disk or its lifecycle rules\n", plural.Count(made.ReplacedFiles, "damaged or vanished file"))
+	}
 	if made.Warning != "" {
 		text += warningLines([]string{made.Warning})
+	}
+	for _, d := range made.Damage() {
+		text += warningLines([]string{d.Detail + "; " + d.Impact + "; " + d.Remedy})
 	}
 	_, err := io.WriteString(f.App.Stdout, text)
 	return err
@@ -97,104 +100,16 @@ func newBackupListCmd(a *cli.App) *cobra.Command {
 func printList(out io.Writer, all []backupstore.Summary) error {
 	made := map[bool]string{true: "scheduled", false: "on request"}
 	key := map[bool]string{true: "included", false: "no"}
+	unreadable := map[bool]string{true: "archived", false: "damaged"}
 
 	w := cli.NewTable(out)
 	w.Printf("NUMBER\tTIME\tSIZE\tMADE\tHUB KEY\n")
 	for _, s := range all {
 		if s.Problem != "" {
-			w.Printf("%d\tdamaged\t-\t-\t-\n", s.Number)
+			w.Printf("%d\t%s\t-\t-\t-\n", s.Number, unreadable[s.Archived])
 			continue
 		}
 		w.Printf("%d\t%s\t%s\t%s\t%s\n", s.Number, timeText(s.Created), disk.Size(s.Bytes), made[s.Scheduled], key[s.WithKey])
 	}
 	return w.Flush()
-}
-
-// verifiedBackup is what gemello backup verify has found out about an exact backup.
-type verifiedBackup struct {
-	backupstore.Summary
-	Damage []string `json:"damage,omitempty"`
-}
-
-// verifyLocation reads all backups of a location. key may be nil.
-func verifyLocation(ctx context.Context, a *cli.App, bucket *bucketFlags, name string, key []byte, asJSON bool) error {
-	location, all, err := bucket.open(ctx, name)
-	if err != nil {
-		return err
-	}
-	defer location.Files.Close()
-
-	reader := &backupstore.Reader{Location: location, Progress: a.Progress.Writer(io.Discard)}
-	var results []verifiedBackup
-	damaged := 0
-	for _, s := range all {
-		result, err := verifyBackup(ctx, reader, s, key)
-		if errors.Is(err, fs.ErrNotExist) { // the hub has removed the backup meanwhile
-			continue
-		}
-		if err != nil {
-			return err
-		}
-
-		results = append(results, result)
-		if len(result.Damage) > 0 {
-			damaged++
-		}
-	}
-
-	if asJSON {
-		err = (&cli.AdminFlags{App: a}).PrintJSON(map[string]any{"backups": results})
-	} else {
-		err = printVerified(a.Stdout, results)
-	}
-	if err != nil || damaged == 0 {
-		return err
-	}
-	return fmt.Errorf("%d of %s cannot be restored; delete the damaged files, and make a new backup, which stores them again if the hub still has them; "+
-		"if a backup stays damaged, delete its file in the folder lists",
-		damaged, plural.Count(len(results), "backup"))
-}
-
-func verifyBackup(ctx context.Context, reader *backupstore.Reader, s backupstore.Summary, key []byte) (verifiedBackup, error) {
-	result := verifiedBackup{Summary: s}
-
-	b, err := reader.Load(ctx, s)
-	if err == nil && key != nil {
-		err = b.CheckKey(key)
-	}
-	var damage []error
-	if err == nil {
-		damage, err = reader.Verify(ctx, b)
-	}
-
-	switch {
-	case errors.Is(err, backupstore.ErrDamaged):
-		damage = []error{err}
-	case err != nil:
-		return result, err
-	case len(damage) > 0: // the hub may have removed the backup, and then its files
-		if _, err := reader.Load(ctx, s); err != nil {
-			return result, err
-		}
-	}
-
-	for _, err := range damage {
-		result.Damage = append(result.Damage, err.Error())
-	}
-	return result, nil
-}
-
-func printVerified(out io.Writer, results []verifiedBackup) error {
-	var text strings.Builder
-	for _, r := range results {
-		if len(r.Damage) == 0 {
-			fmt.Fprintf(&text, "%s; intact\n", describe(r.Summary))
-		}
-		for _, damage := range r.Damage {
-			fmt.Fprintf(&text, "backup %d: %s\n", r.Number, printable.Text(damage))
-		}
-	}
-
-	_, err := io.WriteString(out, text.String())
-	return err
 }

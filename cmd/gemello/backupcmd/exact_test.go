@@ -128,6 +128,7 @@ func TestBadLocationsKeysAndFilesChangeNothing(t *testing.T) {
 	other := cmdtest.StartNode(t, filepath.Join(t.TempDir(), "other"))
 	wantRefusal("another hub", "backup", "--data", other.Data, "--to", location)
 	wantRefusal("--key-file", "restore", location, "--data", data)
+	wantRefusal("--without-key", "restore", location, "--data", data)
 	wantRefusal("the key is not that of hub", "restore", location, "--data", data, "--key-file", filepath.Join(other.Data, "hub.key"))
 	wantRefusal("no backup has the number 2", "restore", location, "--data", data, "--key-file", key, "--at", "2")
 	wantRefusal("keeps its log and its partitions", "restore", location, "--data", data, "--partitions", "4")

@@ -60,7 +60,7 @@ func (b *bucketFlags) open(ctx context.Context, name string) (location backupsto
 		if err != nil {
 			return location, nil, err
 		}
-		location.Files, err = s3.Bucket(name, "", destination.Disk{}, b.App.Network)
+		location.Files, err = s3.Bucket(name, os.TempDir(), destination.Disk{}, b.App.Network)
 		if err != nil {
 			return location, nil, err
 		}

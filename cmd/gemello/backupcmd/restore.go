@@ -23,13 +23,15 @@ import (
 
 // restoreCommand holds the flags of gemello restore.
 type restoreCommand struct {
-	app                *cli.App
-	source             *kafkaSource
-	bucket             *bucketFlags
-	dir, keyFile, at   string
-	rehearse           bool
-	partitions         int // 0: as in the backup
-	hold, dryRun, json bool
+	app                  *cli.App
+	source               *kafkaSource
+	bucket               *bucketFlags
+	dir, keyFile, at     string
+	rehearse, withoutKey bool
+	partitions           int // 0: as in the backup
+	hold, dryRun, json   bool
+
+	replacement *keyReplacement // nil unless the hub gets a new key
 }
 
 func NewRestoreCmd(a *cli.App) *cobra.Command {
@@ -40,7 +42,8 @@ func NewRestoreCmd(a *cli.App) *cobra.Command {
 			"serve\". Stop the old hub for good first, unless you use --rehearse. If a restore is interrupted, delete the directory and restore again.\n\n" +
 			"The command lists the campaigns, jobs and commands (cloud-to-device messages) that will act on devices when the hub " +
 			"starts. They may have been completed or cancelled since the backup. Use --hold to keep them from acting.\n\n" +
-			"With --key-file, the command rejects a backup that has been tampered with.\n\n" +
+			"With --key-file, the command rejects a backup that has been tampered with. If the hub key is lost, --without-key restores all but the secrets, " +
+			"and lists what you must create again.\n\n" +
 			"Only a backup file can be restored with --kafka or --partitions. With --kafka, the command writes the hub's data to Kafka, and copies the " +
 			"hub key and TLS files from the backup to the --data directory. Start the first node of the cluster with that directory. " +
 			"With --partitions, the command distributes the devices over another number of partitions. All jobs and campaigns in " +
@@ -53,6 +56,7 @@ func NewRestoreCmd(a *cli.App) *cobra.Command {
 	f.StringVar(&c.dir, "data", "", "data directory to restore into; it must be empty or not exist yet")
 	f.StringVar(&c.keyFile, "key-file", "", "file with the hub key (the hub's master secret), used to check that the backup is authentic. If the backup "+
 		"was created without --with-key, the hub key is also copied to the data directory")
+	f.BoolVar(&c.withoutKey, "without-key", false, "restore a backup whose hub key is lost; the hub gets a new one, and new keys for all devices")
 	f.IntVar(&c.partitions, "partitions", 0, fmt.Sprintf("number of partitions of the restored hub, from 1 to %d (default: the number in the backup)", config.MaxPartitions))
 	f.BoolVar(&c.dryRun, "dry-run", false, "check the backup, and for a backup file, list what a restore would lose or repeat; --data and --kafka are neither needed nor accessed")
 	f.BoolVar(&c.hold, "hold", false, "pause the backup's campaigns and withdraw their offers, cancel its jobs, and drop its queued commands")
@@ -62,6 +66,9 @@ func NewRestoreCmd(a *cli.App) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if f.Changed("partitions") && (c.partitions < 1 || c.partitions > config.MaxPartitions) {
 			return config.Usagef("restore: --partitions is %d, but must be from 1 to %d", c.partitions, config.MaxPartitions)
+		}
+		if c.withoutKey && c.keyFile != "" {
+			return config.Usagef("restore: give either --key-file or --without-key")
 		}
 		ctx, stop := c.app.Interruptible(cmd.Context())
 		defer stop()
@@ -113,8 +120,12 @@ func (c *restoreCommand) run(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
+	if c.withoutKey && !verified.Header.WithKey {
+		c.replacement = newKeyReplacement()
+		key = c.replacement.key
+	}
 	target := &RestoreTarget{
-		Dir: c.dir, Kafka: kafka, Network: c.app.Network, Header: &verified.Header, Plan: plan,
+		Dir: c.dir, Kafka: kafka, Network: c.app.Network, Header: &verified.Header, Plan: plan, replacement: c.replacement,
 		Logger: hub.NewLogger(config.LoggingConfig{Level: "warn", Format: "text"}, c.app.Stderr),
 	}
 	if err := target.Restore(ctx, in, key); err != nil {
@@ -123,7 +134,7 @@ func (c *restoreCommand) run(ctx context.Context, name string) error {
 	if err := c.print(name, verified, plan); err != nil || c.json {
 		return err
 	}
-	_, err = io.WriteString(c.app.Stdout, c.howToStart(target))
+	_, err = io.WriteString(c.app.Stdout, c.replacement.text(c.dir)+c.howToStart(target))
 	return err
 }
 
@@ -138,6 +149,9 @@ func (c *restoreCommand) verify(name string) (r *backupfile.Reader, key []byte, 
 	}
 	if c.dir == "" && r.Header.WithKey && !c.dryRun {
 		return nil, nil, config.Usagef("restore: --data is required, because this backup contains the hub key and TLS files; specify the first node's data directory")
+	}
+	if c.dir == "" && c.withoutKey && !c.dryRun {
+		return nil, nil, config.Usagef("restore: --without-key writes a new hub key, so specify the first node's data directory with --data")
 	}
 	if key != nil {
 		if err := r.Verify(key); errors.Is(err, backupfile.ErrUnsealed) {
@@ -173,11 +187,16 @@ func (c *restoreCommand) howToStart(t *RestoreTarget) string {
 	flags := fmt.Sprintf("--hub %s --log.partitions %d", cli.ShellQuote(t.Header.Hub), t.Plan.Partitions)
 	_, err := os.Stat(filepath.Join(t.Dir, datadir.HubKeyFile))
 	hasKey := t.Dir != "" && err == nil
+
+	var lostKey string
+	if !hasKey {
+		lostKey = "the hub needs its hub key; if that key is lost, restore again with --without-key\n"
+	}
 	if t.Kafka != nil {
-		return c.source.startNodes(t.Kafka, flags, t.Dir, hasKey)
+		return lostKey + c.source.startNodes(t.Kafka, flags, t.Dir, hasKey)
 	}
 	if !hasKey {
 		flags += " --secrets.key_file KEY"
 	}
-	return fmt.Sprintf("restored; to start the hub, run: gemello serve --data %s %s\n", cli.ShellQuote(t.Dir), flags)
+	return lostKey + fmt.Sprintf("restored; to start the hub, run: gemello serve --data %s %s\n", cli.ShellQuote(t.Dir), flags)
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/pasttime"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/internal/wholefile"
 	"github.com/gemello/gemello/persistence/backupstore"
 	"github.com/gemello/gemello/persistence/disk"
@@ -36,8 +37,10 @@ type exactRestore struct {
 	*restoreCommand
 	reader *backupstore.Reader
 	backup *backupstore.Backup
-	key    []byte
+	// givenKey is that of --key-file, and key is that of the backup. Either may be nil.
+	givenKey, key []byte
 
+	omitted  []backupstore.Fault
 	restored time.Time
 	work     *devices.RestoredWork // nil in a dry run
 }
@@ -58,12 +61,17 @@ func (c *restoreCommand) runExact(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	r := &exactRestore{restoreCommand: c, reader: &backupstore.Reader{Location: location, Progress: c.app.Progress.Writer(io.Discard)}}
+	reader := &backupstore.Reader{Location: location, Progress: c.app.Progress.Writer(io.Discard)}
+	r := &exactRestore{restoreCommand: c, reader: reader}
+	r.givenKey, err = readKeyFile("restore", c.keyFile)
+	if err != nil {
+		return err
+	}
 
-	err = r.run(ctx, chosen)
+	err = r.run(ctx, all, chosen)
 	switch {
-	case errors.Is(err, backupstore.ErrDamaged):
-		return fmt.Errorf("restore: %w; nothing was restored, so find an intact backup with gemello backup verify, and choose it with --at", err)
+	case backupstore.IsUnreadable(err) || errors.Is(err, errOtherKey):
+		return r.explainRefusal(ctx, all, chosen, err)
 	case err != nil:
 		return err
 	}
@@ -112,7 +120,7 @@ func chooseBackup(all []backupstore.Summary, at string, now time.Time) (backupst
 	return backupstore.Summary{}, config.Usagef("restore: no backup %s; gemello backup list shows their numbers and times", wanted)
 }
 
-func (r *exactRestore) run(ctx context.Context, chosen backupstore.Summary) (err error) {
+func (r *exactRestore) run(ctx context.Context, all []backupstore.Summary, chosen backupstore.Summary) (err error) {
 	r.backup, err = r.reader.Load(ctx, chosen)
 	if err != nil {
 		return err
@@ -120,9 +128,15 @@ func (r *exactRestore) run(ctx context.Context, chosen backupstore.Summary) (err
 	if err := r.findKey(); err != nil {
 		return err
 	}
+
+	// Damage that the log had on the hub may be curable. A restore tries that on request, if no backup is better.
+	if r.namesNumber() && !r.backup.HasSoundLog() {
+		better, err := r.findRestorable(ctx, all, chosen)
+		r.reader.Salvages = better == nil && err == nil
+	}
 	if r.dryRun {
-		damage, err := r.reader.Verify(ctx, r.backup)
-		return errors.Join(err, errors.Join(damage[:min(len(damage), 1)]...))
+		r.omitted, err = r.reader.Rehearse(ctx, r.backup, r.key)
+		return err
 	}
 
 	_, err = os.Stat(r.dir)
@@ -140,36 +154,39 @@ func (r *exactRestore) run(ctx context.Context, chosen backupstore.Summary) (err
 }
 
 // findKey finds the hub key, and checks the backup with it.
-func (r *exactRestore) findKey() (err error) {
-	r.key, err = readKeyFile("restore", r.keyFile)
-	if err != nil {
-		return err
-	}
+func (r *exactRestore) findKey() error {
+	r.key = r.givenKey
 	if r.key == nil {
 		r.key = r.backup.HubKey
 	}
-	if r.key == nil {
-		return config.Usagef("restore: the backup does not include the hub key; give your copy of the hub's file hub.key with --key-file")
+
+	switch {
+	case r.key == nil && r.withoutKey:
+		return nil
+	case r.key == nil:
+		return config.Usagef("restore: the backup does not include the hub key; give your copy of the hub's file hub.key with --key-file, " +
+			"or if the key is lost, restore all but the secrets with --without-key")
 	}
 
-	err = r.backup.CheckKey(r.key)
+	err := r.backup.CheckKey(r.key)
 	if err != nil && !errors.Is(err, backupstore.ErrDamaged) {
-		return fmt.Errorf("restore: %w", err)
+		return fmt.Errorf("%w%.0w", err, errOtherKey)
 	}
 	return err
 }
 
-func (r *exactRestore) fill(ctx context.Context, target *RestoreTarget) error {
+func (r *exactRestore) fill(ctx context.Context, target *RestoreTarget) (err error) {
 	b := r.backup
 	if free, known := disk.Free(nil, r.dir); known && free < b.Bytes()+spareBytes {
 		return fmt.Errorf("restore: the hub needs %s, but the disk of %s has only %s free; free some space, or choose another directory with --data",
 			disk.Size(b.Bytes()+spareBytes), r.dir, disk.Size(free))
 	}
 
-	if err := r.reader.Extract(ctx, b, r.key, r.dir); err != nil {
+	r.omitted, err = r.reader.Extract(ctx, b, r.key, r.dir)
+	if err != nil {
 		return err
 	}
-	if err := wholefile.Write(filepath.Join(r.dir, datadir.HubKeyFile), r.key, 0o600); err != nil {
+	if err := r.writeKey(); err != nil {
 		return err
 	}
 	if err := r.markChosenHistory(); err != nil {
@@ -183,17 +200,33 @@ func (r *exactRestore) fill(ctx context.Context, target *RestoreTarget) error {
 	}
 
 	r.restored = time.Now()
-	err := target.withOwnLog(ctx, b.Hub, func(server logserver.Server, log *eventlog.Log) (err error) {
+	err = target.withOwnLog(ctx, b.Hub, func(server logserver.Server, log *eventlog.Log) (err error) {
 		r.work, err = backup.Resume(ctx, backup.ResumeOptions{
 			Server: server, Log: log, Hub: b.Hub, Partitions: b.Partitions, OwnedTopics: hub.OwnedTopics(features.All(features.Options{}), b.Hub),
 			BackedUp: b.Created, Now: r.restored, Hold: r.hold,
 		})
-		return err
+		if err != nil || r.replacement == nil {
+			return err
+		}
+		return r.replacement.apply(ctx, log, b.Hub)
 	})
 	if err != nil {
 		return fmt.Errorf("restore: %w", err)
 	}
 	return target.complete()
+}
+
+// writeKey writes the hub key, which is a new one if that of the backup is lost.
+func (r *exactRestore) writeKey() error {
+	if r.key != nil {
+		return wholefile.Write(filepath.Join(r.dir, datadir.HubKeyFile), r.key, 0o600)
+	}
+
+	// The file with the hub's ID is sealed like the other small files, which the node creates anew.
+	r.replacement = newKeyReplacement()
+	return errors.Join(
+		wholefile.Write(filepath.Join(r.dir, datadir.HubKeyFile), r.replacement.key, 0o600),
+		wholefile.Write(filepath.Join(r.dir, datadir.HubIDFile), []byte(r.backup.HubID+"\n"), 0o600))
 }
 
 // markChosenHistory tells the node that --at asks for the history of this backup, even if a newer one has survived.
@@ -231,14 +264,16 @@ func (r *exactRestore) print(location string) error {
 		return (&cli.AdminFlags{App: r.app}).PrintJSON(struct {
 			Location string `json:"location"`
 			backupstore.Summary
-			Restored  time.Time             `json:"restored,omitzero"`
-			Pending   *devices.RestoredWork `json:"pending,omitempty"`
-			DryRun    bool                  `json:"dryRun"`
-			Rehearsal bool                  `json:"rehearsal"`
-		}{location, b.Summary(), r.restored.UTC(), r.work, r.dryRun, r.rehearse})
+			Restored    time.Time             `json:"restored,omitzero"`
+			Pending     *devices.RestoredWork `json:"pending,omitempty"`
+			DryRun      bool                  `json:"dryRun"`
+			Rehearsal   bool                  `json:"rehearsal"`
+			LostFiles   []string              `json:"lostFiles,omitempty"`
+			LostSecrets []lostSecret          `json:"lostSecrets,omitempty"`
+		}{location, b.Summary(), r.restored.UTC(), r.work, r.dryRun, r.rehearse, r.lostFiles(), r.replacement.secrets()})
 	}
 
-	text := fmt.Sprintf("%s: %s\n", location, describe(b.Summary()))
+	text := fmt.Sprintf("%s: %s\n", location, describe(b.Summary())) + r.damageText()
 	if r.dryRun {
 		text += "dry run: the backup can be restored; nothing was written\n"
 	} else {
@@ -248,20 +283,46 @@ func (r *exactRestore) print(location string) error {
 	return err
 }
 
+func (r *exactRestore) lostFiles() (names []string) {
+	for _, fault := range r.omitted {
+		names = append(names, fault.File)
+	}
+	return names
+}
+
+// damageText names the files that the restored hub lacks, or that are damaged there.
+func (r *exactRestore) damageText() string {
+	var lines []string
+	for _, fault := range r.omitted {
+		lines = append(lines, fault.Err.Error()+"; the restore leaves that file out")
+	}
+	if slices.ContainsFunc(r.lostFiles(), func(name string) bool { return strings.HasPrefix(name, datadir.HistoryDir+"/") }) {
+		lines = append(lines, "unless history.location still has those files, queries name the time that they lack; gemello problems says what to do")
+	}
+
+	for _, fault := range r.backup.Faults() {
+		if !backupstore.IsDispensable(fault.File) {
+			lines = append(lines, fmt.Sprintf("%v; before you start the hub, run %s", fault.Err, shellword.Gemello("log", "repair", "--data", r.dir)))
+		}
+	}
+	return warningLines(lines)
+}
+
 // outcome says what the restored hub lacks, and how to start it.
 func (r *exactRestore) outcome() string {
 	b := r.backup
 	var text strings.Builder
 	fmt.Fprintf(&text, "the hub lacks what happened from %s to %s; repeat your changes of that time, especially revocations\n", timeText(b.Created), timeText(r.restored))
 	text.WriteString(restoredWorkText(r.work, false))
+	text.WriteString(r.replacement.text(r.dir))
 
 	if r.rehearse {
 		text.WriteString("this is a rehearsal: sinks, webhooks, bridges and backups are off; give the node other ports than the running hub\n")
 	}
 
-	start := "gemello serve --data " + cli.ShellQuote(r.dir)
+	start := shellword.Gemello("serve", "--data", r.dir)
 	if b.Hub != config.Default().Hub {
-		start += " --hub " + cli.ShellQuote(b.Hub)
+		start = start.With("--hub", b.Hub)
 	}
 	fmt.Fprintf(&text, "restored; to start the hub, add your configuration to: %s\n", start)
 	return text.String()

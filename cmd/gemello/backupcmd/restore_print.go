@@ -28,7 +28,8 @@ func (c *restoreCommand) print(name string, r *backupfile.Reader, plan *backup.R
 			Contents    devices.StateCounts        `json:"contents"`
 			Repartition *devices.RepartitionReport `json:"repartition,omitempty"`
 			NotRestored []string                   `json:"notRestored"`
-		}{name, header, r.Summary(), &plan.Work, c.dryRun, plan.Contents, plan.Change, notRestored(&r.Header, plan)})
+			LostSecrets []lostSecret               `json:"lostSecrets,omitempty"`
+		}{name, header, r.Summary(), &plan.Work, c.dryRun, plan.Contents, plan.Change, notRestored(&r.Header, plan), c.replacement.secrets()})
 	}
 	if err := printBackup(nil, false, c.app.Stdout, name, r); err != nil {
 		return err

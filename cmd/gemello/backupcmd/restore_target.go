@@ -31,6 +31,8 @@ type RestoreTarget struct {
 	Logger  *slog.Logger
 	Header  *backupfile.Header
 	Plan    *backup.RestorePlan
+
+	replacement *keyReplacement // nil if the hub keeps its key
 }
 
 // Prepare makes the directory; key goes into it unless it is nil.
@@ -113,7 +115,11 @@ func (t *RestoreTarget) config() *config.Config {
 func (t *RestoreTarget) Fill(ctx context.Context, in *backupfile.Reader, o backup.RestoreOptions) error {
 	o.File = func(name string, value []byte) error { return t.WriteFile(t.Header, name, value) }
 	o.Topics, o.Now, o.Plan = hub.TopicOptions(t.config()), time.Now(), t.Plan
-	if err := backup.Restore(ctx, in, o); err != nil {
+	err := backup.Restore(ctx, in, o)
+	if err == nil && t.replacement != nil {
+		err = t.replacement.apply(ctx, o.Log, t.Header.Hub)
+	}
+	if err != nil {
 		return fmt.Errorf("restore: %w", err)
 	}
 	return nil

@@ -169,7 +169,7 @@ func (s *server) serve(ctx context.Context, cfg *config.Config) error {
 		Ready:     func(info *datadir.RunInfo) { ready <- info },
 		SyncDelay: s.syncDelay, FlushRecords: s.trial.flushRecords, FreeFile: s.trial.disk, Cuts: cuts,
 	}
-	added := features.Options{History: s.trial.adaptHistory}
+	added := features.Options{Demo: s.demo, History: s.trial.adaptHistory}
 	faults.Fault(s.trial.fault).Plant(&o, &added)
 	g.Add(func() error { return s.run(ctx, o, added) }, stop)
 	if s.demo && !bool(s.parent) {

@@ -24,6 +24,13 @@ type Result struct {
 	Seconds    float64 `json:"seconds"`
 	// Warning says what has gone wrong, although the backup can be restored.
 	Warning string `json:"warning,omitempty"`
+
+	// ReplacedFiles counts the files that were damaged or had vanished at the location, and were stored again.
+	ReplacedFiles int `json:"replacedFiles,omitempty"`
+	// DamagedFile is the most important of the files that were damaged or missing on the hub.
+	DamagedFile string `json:"damagedFile,omitempty"`
+	// DamagedBackups has the numbers of the earlier backups that remain damaged.
+	DamagedBackups []int64 `json:"damagedBackups,omitempty"`
 }
 
 // Status describes the backups of a node.
@@ -46,4 +53,7 @@ type Status struct {
 	Failure      string    `json:"failure,omitempty"`
 	FailingSince time.Time `json:"failingSince,omitzero"`
 	Overdue      bool      `json:"overdue,omitempty"`
+
+	// Unprotected says that the node has more than a day of data, but neither a backup nor a schedule.
+	Unprotected bool `json:"unprotected,omitempty"`
 }

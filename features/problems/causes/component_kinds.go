@@ -98,6 +98,9 @@ func kindOfSingle(c *api.Component) (_ kind, ok bool) {
 		"types":          {code: "typeUnusable", severity: warning.Major},
 		"single sign-on": {code: "signOnFailing", severity: warning.Major},
 
+		"last backup":     {code: "backupIncomplete", severity: warning.Major},
+		"earlier backups": {code: "backupDamaged", severity: warning.Major},
+
 		"snapshots":      {code: snapshotMissing, severity: warning.Minor, follows: noLog()},
 		"standby copies": {code: "standbyFailing", severity: warning.Minor, ofNode: true, follows: noLog()},
 		"clock":          {code: "clockOff", severity: warning.Minor, ofNode: true},

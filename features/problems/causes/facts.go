@@ -24,6 +24,7 @@ type Facts struct {
 	History    []HistoryProblem
 	Refusals   []api.RefusedSignIn // the newest first
 	Fleet      Fleet
+	Backups    Backups
 }
 
 // Pipeline is the part of a pipeline's status that matters here. Like the next types, it decodes the JSON of
@@ -69,6 +70,7 @@ func (f *Facts) Problems() []problemapi.Entry {
 	list = append(list, f.ofSinks(list)...)
 	list = append(list, f.ofDevices()...)
 	list = append(list, f.ofRefusals()...)
+	list = append(list, f.ofBackups()...)
 	return problemapi.Rank(list)
 }
 

@@ -1,0 +1,45 @@
+package backupstore
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Fault is a file that a backup cannot give back intact.
+type Fault struct {
+	File string
+	// Err wraps [ErrDamaged], unless the file's object is only archived.
+	Err error
+	// OfHub says that the file was already damaged or missing on the hub.
+	OfHub bool
+}
+
+// Faults returns the files that were damaged or missing on the hub when the backup was made.
+func (b *Backup) Faults() (list []Fault) {
+	for i := range b.Files {
+		if f := &b.Files[i]; f.Damage != "" {
+			list = append(list, f.fault())
+		}
+	}
+	for _, name := range b.Missing {
+		list = append(list, Fault{File: name, OfHub: true, Err: fmt.Errorf("%w: its file %s was missing on the hub", ErrDamaged, name)})
+	}
+	return list
+}
+
+// HasSoundLog reports whether the log, and all else that a hub cannot do without, passed its checks on the hub.
+func (b *Backup) HasSoundLog() bool {
+	return !slices.ContainsFunc(b.Faults(), func(f Fault) bool { return !IsDispensable(f.File) })
+}
+
+func (f *File) fault() Fault {
+	return Fault{File: f.Name, OfHub: true, Err: fmt.Errorf("%w: its file %s was already damaged on the hub (%s)", ErrDamaged, f.Name, f.Damage)}
+}
+
+// IsDispensable reports whether a hub works without a file of its data directory. That is true for a file with rows
+// of the history, an upload, and the file of a sink.
+func IsDispensable(name string) bool {
+	top, _, _ := strings.Cut(name, "/")
+	return top == "files" || top == "archive" || (top == "history" && strings.HasSuffix(name, ".parquet"))
+}
