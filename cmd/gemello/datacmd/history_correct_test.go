@@ -174,7 +174,7 @@ func TestACorrectionMeansOneReading(t *testing.T) {
 	}
 
 	correct := "history correct plain --at " + at
-	m.Expect(t, cli.ExitFailed, "", correct+" n=2", "several readings", "--where n=")
+	m.Expect(t, cli.ExitFailed, "", correct+" n=2", "several readings", "--where 'n=")
 	m.Expect(t, cli.ExitFailed, "", correct+" a=1,5", "write a number")
 	m.Expect(t, cli.ExitFailed, "", correct+" a=5 --module other", "nothing was changed")
 	m.Expect(t, cli.ExitDone, "", correct+" n=2 --where n=9000", "corrected 1 reading")
