@@ -107,7 +107,7 @@ func (c *Connection) notes(port Port) []string {
 		add("This topic is a table: a record replaces the row with its key, and a record without a value deletes that row.")
 	case port.Corrected:
 		add("This topic has every version of each row, and withdrawn rows too, so its records do not add up. For the table, read the topic that a sink "+
-			"with upserts writes: gemello sink apply NAME --topic %s --kafka local --kafka-topic %[1]s-table --upsert", c.Topic)
+			"with upserts writes: %s", shellword.Gemello("sink", "apply", "NAME", "--topic", c.Topic, "--kafka", "local", "--kafka-topic", c.Topic+"-table", "--upsert"))
 	}
 	switch {
 	case c.hasPassword() && c.User != "":

@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/api/resourceapi"
 	"github.com/gemello/gemello/device/resource"
+	"github.com/gemello/gemello/internal/shellword"
 )
 
 // The name of an MQTT rule is a hash of its content, so an edit of its file creates another rule.
@@ -56,7 +57,7 @@ func (p *Plan) describeNewRule(s *Step, effect *resource.Effect) {
 
 	effect.Changes = resource.Compare(&s.earlier.Resource, s.item.Resource)
 	if !p.hasApplied(s.earlier) { // so --prune does not delete it
-		effect.Warnings = append(effect.Warnings, fmt.Sprintf("the %s, which %s had before the edit, keeps its rights; to remove them, run 'gemello mqtt revoke %s'",
-			s.earlier.Title(), s.item.File.Name, s.earlier.Name))
+		effect.Warnings = append(effect.Warnings, fmt.Sprintf("the %s, which %s had before the edit, keeps its rights; to remove them, run '%s'",
+			s.earlier.Title(), s.item.File.Name, shellword.Gemello("mqtt", "revoke").Operands(s.earlier.Name)))
 	}
 }

@@ -38,11 +38,11 @@ func (d Doubt) Remedy() Remedy {
 
 // Command returns the command of the doubt's remedy. For a pending doubt, that command waits for the repair.
 func (d Doubt) Command() shellword.Command {
-	repair := shellword.Gemello("pipeline", "repair", d.Pipeline)
+	repair := shellword.Gemello("pipeline", "repair").Operands(d.Pipeline)
 
 	switch d.Remedy() {
 	case Reread:
-		return shellword.Gemello("type", "reread", d.Cause.Subject)
+		return shellword.Gemello("type", "reread").Operands(d.Cause.Subject)
 	case Force:
 		return repair.With("--force")
 	case Accept:

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/internal/plural"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/reasons"
@@ -68,7 +69,7 @@ func (t *Table) RemarksOn(written windows.Span) (list []warning.Coded) {
 
 // AcceptAdvice says how a remark ends.
 func AcceptAdvice(pipeline string) string {
-	return fmt.Sprintf("to end this warning, run 'gemello pipeline repair %s --accept'", pipeline)
+	return fmt.Sprintf("to end this warning, run '%s'", shellword.Gemello("pipeline", "repair").Operands(pipeline).With("--accept"))
 }
 
 // Warning returns the one warning about some reported entries of the table. It reports false if there are none.

@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/persistence/backupfile"
 )
 
@@ -184,7 +185,7 @@ func (c *restoreCommand) reread(file io.ReadSeeker) (*backupfile.Reader, error) 
 
 // howToStart returns the commands that start a restored hub.
 func (c *restoreCommand) howToStart(t *RestoreTarget) string {
-	flags := fmt.Sprintf("--hub %s --log.partitions %d", cli.ShellQuote(t.Header.Hub), t.Plan.Partitions)
+	flags := []string{"--hub", t.Header.Hub, "--log.partitions", fmt.Sprint(t.Plan.Partitions)}
 	_, err := os.Stat(filepath.Join(t.Dir, datadir.HubKeyFile))
 	hasKey := t.Dir != "" && err == nil
 
@@ -196,7 +197,7 @@ func (c *restoreCommand) howToStart(t *RestoreTarget) string {
 		return lostKey + c.source.startNodes(t.Kafka, flags, t.Dir, hasKey)
 	}
 	if !hasKey {
-		flags += " --secrets.key_file KEY"
+		flags = append(flags, "--secrets.key_file", "KEY")
 	}
-	return lostKey + fmt.Sprintf("restored; to start the hub, run: gemello serve --data %s %s\n", cli.ShellQuote(t.Dir), flags)
+	return lostKey + fmt.Sprintf("restored; to start the hub, run: %s\n", shellword.Gemello("serve", "--data", t.Dir).With(flags...))
 }

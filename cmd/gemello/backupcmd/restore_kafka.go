@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -134,27 +135,21 @@ func (t *RestoreTarget) removeTopics(ctx context.Context) error {
 }
 
 // startNodes says how nodes of a restored hub are started. common has the flags that describe the hub.
-func (s *kafkaSource) startNodes(c *config.Config, common, dir string, hasKey bool) string {
-	var b strings.Builder
-	key := "KEY"
-	if hasKey {
-		key = cli.ShellQuote(dir + "/" + datadir.HubKeyFile)
-	}
-	for _, arg := range s.Args() {
-		common += " " + cli.ShellQuote(arg)
-	}
+func (s *kafkaSource) startNodes(c *config.Config, common []string, dir string, hasKey bool) string {
+	common = append(common, s.Args()...)
 	if s.Kafka != nil {
-		common += " --kafka " + cli.ShellQuote(strings.Join(c.Log.Kafka, ","))
+		common = append(common, "--kafka", strings.Join(c.Log.Kafka, ","))
+	}
+	serve := func(dir string, key ...string) shellword.Command {
+		return shellword.Gemello("serve", "--data", dir, "--cluster.listen", "HOST:PORT").With(key...).With(common...)
+	}
+
+	first, other := serve(dir, "--secrets.key_file", "KEY"), serve("DIR", "--secrets.key_file", "KEY")
+	if hasKey {
+		first, other = serve(dir), serve("DIR", "--secrets.key_file", dir+"/"+datadir.HubKeyFile)
 	}
 	if dir == "" {
-		fmt.Fprintf(&b, "restored; to start each node, run: gemello serve --data DIR --cluster.listen HOST:PORT --secrets.key_file %s %s\n", key, common)
-		return b.String()
+		return fmt.Sprintf("restored; to start each node, run: %s\n", other)
 	}
-	first := ""
-	if !hasKey {
-		first = " --secrets.key_file KEY"
-	}
-	fmt.Fprintf(&b, "restored; to start the first node, run: gemello serve --data %s --cluster.listen HOST:PORT%s %s\n", cli.ShellQuote(dir), first, common)
-	fmt.Fprintf(&b, "to start the other nodes, run: gemello serve --data DIR --cluster.listen HOST:PORT --secrets.key_file %s %s\n", key, common)
-	return b.String()
+	return fmt.Sprintf("restored; to start the first node, run: %s\nto start the other nodes, run: %s\n", first, other)
 }

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -51,17 +50,6 @@ func AddAdminFlags(a *App, cmd *cobra.Command) *AdminFlags {
 	fs.StringVar(&f.CA, "ca", "", "PEM file with the CA certificate to trust")
 	fs.BoolVar(&f.JSON, "json", false, "print the output as JSON")
 	return f
-}
-
-// SameNode returns the flags by which a further command finds the node of this one.
-func (f *AdminFlags) SameNode(cmd *cobra.Command) string {
-	var b strings.Builder
-	for _, name := range []string{"data", "admin", "token-file", "ca"} {
-		if flag := cmd.Flags().Lookup(name); flag.Changed {
-			fmt.Fprintf(&b, " --%s %s", name, ShellQuote(flag.Value.String()))
-		}
-	}
-	return b.String()
 }
 
 // OnSameNode adds to an advised command the flags by which this command has found its node.

@@ -4,22 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/cmd/gemello/cmdtest"
 )
-
-func TestPrintedCommandsAreSafeToPaste(t *testing.T) {
-	for in, want := range map[string]string{
-		"d1":               "d1",
-		"--admin=http://x": "-- '--admin=http://x'",
-		"a\x15echo 'b'!\n": `$'a\x15echo \x27b\x27\x21\x0a'`,
-		"\u202e\\\xff":     `$'\xe2\x80\xae\x5c\xff'`,
-	} {
-		if got := cli.ShellOperand(in); got != want {
-			t.Errorf("%q: %s, want %s", in, got, want)
-		}
-	}
-}
 
 // The console and the hints put flags first, then "--", then the ids.
 func TestCommandsTakeIDsAfterTwoHyphens(t *testing.T) {
@@ -46,14 +32,6 @@ func TestCommandsTakeIDsAfterTwoHyphens(t *testing.T) {
 		f.Mu.Unlock()
 		if !strings.Contains(requests, c.path+id) {
 			t.Errorf("%s: the node got %q, want a request for %s", c.words, requests, c.path+id)
-		}
-	}
-}
-
-func TestShellQuote(t *testing.T) {
-	for in, want := range map[string]string{"d1": "d1", "/a/b_c.d": "/a/b_c.d", "": "''", "a b": "'a b'", "it's": `'it'\''s'`, "$x": "'$x'", "é": "'é'"} {
-		if got := cli.ShellQuote(in); got != want {
-			t.Errorf("%q: %s, want %s", in, got, want)
 		}
 	}
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/hub/listen"
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/shellword"
 )
 
 const (
@@ -130,7 +131,7 @@ func demoSuggestions(self, data string) string {
 		{"get its credentials", "connection-string --device mine"},
 		{"trust the hub's CA", "trust"},
 	} {
-		fmt.Fprintf(&b, "  %-21s%s %s --data %s\n", s[0], self, s[1], cli.ShellQuote(data))
+		fmt.Fprintf(&b, "  %-21s%s %s --data %s\n", s[0], self, s[1], shellword.Quote(data))
 	}
 	return b.String()
 }
@@ -143,7 +144,7 @@ func psqlSuggestion(self, data string, info *datadir.RunInfo) string {
 		return ""
 	}
 	return fmt.Sprintf("  %-21s%s user create analyst --role viewer --data %s\n  %-21spsql -h %s -p %s -U analyst -c 'SELECT * FROM devices LIMIT 5'\n",
-		"get a SQL password", self, cli.ShellQuote(data), "use it in a SQL tool", host, port)
+		"get a SQL password", self, shellword.Quote(data), "use it in a SQL tool", host, port)
 }
 
 // followDemo prints result rows as windows close.

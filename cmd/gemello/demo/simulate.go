@@ -21,6 +21,7 @@ import (
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
+	"github.com/gemello/gemello/internal/shellword"
 )
 
 // simulatePolicy may create devices and connect them.
@@ -124,7 +125,7 @@ func simulateTarget(ctx context.Context, f *cli.AdminFlags, target string, o *de
 	}
 	cs, err := credential.ParseConnectionString(target)
 	if err != nil {
-		return config.Usagef("simulate: --hub: %v; print a valid connection string with: gemello connection-string --policy %s", err, simulatePolicy)
+		return config.Usagef("simulate: --hub: %v; print a valid connection string with: %s", err, shellword.Gemello("connection-string", "--policy", simulatePolicy))
 	}
 	o.Connection = cs
 	if run != nil && slices.Contains(run.Hostnames, cs.HostName) {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/features/repair/graph"
+	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/doubts"
@@ -23,7 +24,7 @@ func (f *Follower) Describe(ctx context.Context, list []pipelineapi.Pipeline) {
 			p.Problems = warning.Merge(p.Problems, warning.Problem{
 				Code: doubts.RestoredRows, Subject: remark.Subject(p.Name), Severity: warning.Major, Affected: 1, Details: []string{text},
 				Message: "a restore from a backup has put rows or the state of actors in doubt",
-				Action:  "check them, and run 'gemello pipeline repair " + p.Name + " --accept'",
+				Action:  "check them, and run '" + shellword.Gemello("pipeline", "repair").Operands(p.Name).With("--accept").String() + "'",
 			})
 			p.AwaitsAccept = true
 		}

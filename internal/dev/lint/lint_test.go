@@ -17,7 +17,7 @@ func TestTree(t *testing.T) {
 		"imports": Imports, "layers": Layers, "purity": Purity, "tests": Tests, "output": Output,
 		"state": State, "sizes": Sizes, "packages": Packages, "paths": Paths, "citations": Citations,
 		"links": Links, "mentions": Mentions, "generics": Generics, "tag readers": TagReaders,
-		"clarity": Clarity, "short": Short, "sockets": Sockets,
+		"clarity": Clarity, "short": Short, "sockets": Sockets, "advice": Advice,
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, f := range rule(tree) {

@@ -21,6 +21,9 @@ func TestEachRuleCatchesAPlantedFault(t *testing.T) {
 	inTest := func(body string) map[string]string {
 		return map[string]string{"a/a_test.go": "package a\nimport \"testing\"\nfunc f() { " + body + " }"}
 	}
+	returning := func(text string) map[string]string {
+		return map[string]string{"a/a.go": "package a\nfunc g() string { return " + text + " }"}
+	}
 	for _, c := range []struct {
 		name  string
 		rule  Rule
@@ -119,6 +122,13 @@ func TestEachRuleCatchesAPlantedFault(t *testing.T) {
 		{"global logger", Output, map[string]string{"a/a.go": "package a\nimport \"log/slog\"\nfunc f() { slog.Info(\"x\") }"}, "slog.Logger of Options"},
 		{"exit outside main", Output, map[string]string{"a/a.go": "package a\nimport \"os\"\nfunc f() { os.Exit(1) }"}, "os.Exit"},
 		{"exit in main", Output, map[string]string{"a/a.go": "package main\nimport \"os\"\nfunc main() { os.Exit(1) }"}, ""},
+
+		{"command with a verb", Advice, returning(`f("run 'gemello history %s --by measured'", id)`), "joined as text"},
+		{"command with a quoted verb", Advice, returning(`f("run gemello history '%s'", id)`), "joined as text"},
+		{"command in a sum", Advice, returning(`"run gemello " + "sink show " + name + " now"`), "joined as text"},
+		{"command in a call in a sum", Advice, returning(`"a" + f("run gemello sink show %s", name)`), "joined as text"},
+		{"verb after a command", Advice, returning(`f("run gemello status to see %s; 'gemello sql' has %s, gemello device list%.0w", a, b, c)`), ""},
+		{"version", Advice, returning(`f("gemello %s, up %s", a, b)`), ""},
 
 		{"init function", State, map[string]string{"a/a.go": "package a\nfunc init() {}"}, "init function"},
 		{"package-level lock", State, map[string]string{"a/a.go": "package a\nimport \"sync\"\nvar mu sync.Mutex"}, "state mu"},
