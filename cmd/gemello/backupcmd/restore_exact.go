@@ -210,6 +210,9 @@ func (r *exactRestore) fill(ctx context.Context, target *RestoreTarget) (err err
 		}
 		return r.replacement.apply(ctx, log, b.Hub)
 	})
+	if err != nil && r.reader.Salvages && ctx.Err() == nil { // the log's own advice is about a directory that will be gone
+		return errors.New("restore: the damaged log of this backup cannot be opened, so nothing was restored; use a backup from another location")
+	}
 	if err != nil {
 		return fmt.Errorf("restore: %w", err)
 	}
