@@ -241,10 +241,9 @@ func (t *term) acceptLosses(source *tables.Table, accepted doubts.Set, seen map[
 }
 
 // expectMarks makes the windows of a reader pending in the commit that ends the doubt about their source's rows. They
-// would otherwise pass for final until the reader has marked those rows.
+// would otherwise pass for final until the reader has marked those rows, which it does however old they are.
 func (w *worker) expectMarks(source *tables.Table, o *graph.Output, written doubts.Set) {
-	// The marks of older rows start no repair.
-	written = written.Within(windows.Since(windows.TickOf(w.now()) - o.Pipeline.Repair)).OnGrid(source.Grid())
+	written = written.OnGrid(source.Grid())
 	if len(written) == 0 || !o.Windowed {
 		return
 	}

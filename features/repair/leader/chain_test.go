@@ -172,20 +172,22 @@ func TestTheReportsAndHolesOfAnEarlierReleaseEnterTheSetOnce(t *testing.T) {
 }
 
 func TestAReadersRowsStayPendingUntilItHasFollowedARepairedRow(t *testing.T) {
-	inRig(t, func(t *testing.T, r *rig) {
-		r.defineOver("daily", "a_rows", "TumblingWindow(day, 1)", 400*windows.Day)
-		r.lead()
-		r.markLate("a", "d1", 3)
+	for _, repair := range []windows.Tick{400 * windows.Day, windows.Minute} { // the row is older than the second
+		inRig(t, func(t *testing.T, r *rig) {
+			r.defineOver("daily", "a_rows", "TumblingWindow(day, 1)", repair)
+			r.lead()
+			r.markLate("a", "d1", 3)
 
-		c := r.expectPiece(3, 3, "d1")
-		c.found.Written = doubts.Set{{Device: "d1", Ends: windows.Instant(hour(3))}}
-		c.end(nil)
-		r.expectDoubts("a_rows")
-		r.expectDoubts("daily_rows", "d1 24-24 pending input-changed")
+			c := r.expectPiece(3, 3, "d1")
+			c.found.Written = doubts.Set{{Device: "d1", Ends: windows.Instant(hour(3))}}
+			c.end(nil)
+			r.expectDoubts("a_rows")
+			r.expectDoubts("daily_rows", "d1 24-24 pending input-changed")
 
-		r.expectPiece(24, 24, "d1").end(nil)
-		r.expectDoubts("daily_rows")
-	})
+			r.expectPiece(24, 24, "d1").end(nil)
+			r.expectDoubts("daily_rows")
+		})
+	}
 }
 
 func TestAChangeIsPendingDownTheChainWithoutALeader(t *testing.T) {
