@@ -129,7 +129,10 @@ drivers:
 	run(file+"2024-02-01 05:00,999\n", "--raw --dry-run", `"temperature":25`, "1 problem with temperature (outOfRange)", "1 of 2 rows filled no field")
 	run(file, "", "would convert temperature", "expire")
 	_, id, _ := strings.Cut(run(file, "--raw", "imported 1 reading", "!warning", "!limited users"), "imports undo ")
-	id, _, _ = strings.Cut(id, "\n")
+	id, flags, _ := strings.Cut(id, " ")
+	if !strings.HasPrefix(flags, "--data ") {
+		t.Errorf("the advised undo does not select the node: %q", flags)
+	}
 	query := []string{"sql", "SELECT temperature AS t, DATEPART(hour, $time) AS h FROM devices", "--from", "start", "--format", "jsonl"}
 	if got := n.Must(t, query...); strings.Replace(got, ".0", "", 1) != `{"t":25,"h":10}`+"\n" {
 		t.Errorf("the readings are %s", got)

@@ -195,7 +195,7 @@ func printImport(f *cli.AdminFlags, r *editapi.FileImported, dryRun bool) error 
 	}
 	if im := r.Import; im != nil {
 		fmt.Fprintf(f.App.Stdout, "the readings expire on %s (history.keep); to remove them now, run: %s\n",
-			im.Expires.Format(time.DateOnly), shellword.Gemello("history", "imports", "undo", im.ID))
+			im.Expires.Format(time.DateOnly), f.OnSameNode(shellword.Gemello("history", "imports", "undo", im.ID)))
 	}
 	if r.OlderThanDevice > 0 && dryRun {
 		fmt.Fprintf(f.App.Stdout, "limited users who see a device will also see its readings that are older than the device (%d in the file)\n", r.OlderThanDevice)
