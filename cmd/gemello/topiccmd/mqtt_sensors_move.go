@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -46,6 +47,8 @@ const (
 	moveAttempts = 4
 	// endOfTime lets a void take the readings of a device whose clock is ahead, which the export has too.
 	endOfTime = "9999-01-01"
+	// movedTo begins the reason of a move's void.
+	movedTo = "moved to "
 )
 
 var errNotCopied = errors.New("some of the copies are missing, voided or corrected")
@@ -203,8 +206,13 @@ func (m *move) options() importfile.Options { return importfile.Options{Device: 
 
 // copy imports the messages into the new device, and returns the import's warnings.
 func (m *move) copy(ctx context.Context, originals *exported) ([]string, error) {
+	series, err := m.lastMoveAway(ctx)
+	if err != nil {
+		return nil, err
+	}
+
 	batch, result, err := editapi.ReadBatch(originals.lines, editapi.BatchOptions{
-		Options: m.options(), Now: time.Now(), MaxBytes: 4 * maxMoveBytes,
+		Options: m.options(), Series: series, Now: time.Now(), MaxBytes: 4 * maxMoveBytes,
 		LookUp: func(device.Ref) (editapi.Sender, error) { return editapi.Sender{}, nil }, // the node runs the drivers
 	})
 	if err != nil {
@@ -218,6 +226,19 @@ func (m *move) copy(ctx context.Context, originals *exported) ([]string, error) 
 		return out, err
 	})
 	return result.Warnings, err
+}
+
+// lastMoveAway returns the ID of the void by which the new device has last given its readings away, or "". Readings that
+// move back need it as their series, because the import would skip them for their voided originals.
+func (m *move) lastMoveAway(ctx context.Context) (id string, _ error) {
+	var list amend.List
+	err := m.client.Call(ctx, http.MethodGet, "/history/corrections", url.Values{"device": {m.to}}, nil, nil, &list)
+	for _, c := range list.Corrections {
+		if strings.HasPrefix(c.Reason, movedTo) {
+			id = c.ID
+		}
+	}
+	return id, err
 }
 
 // check returns an error unless the new device has a copy of each original.
@@ -261,7 +282,7 @@ func fingerprint(r *importfile.Reading) [sha256.Size]byte {
 
 func (m *move) void(ctx context.Context, originals *exported, dryRun bool) (out amend.Result, err error) {
 	request := amend.Request{
-		From: "start", To: endOfTime, Reason: "moved to " + m.to, DryRun: dryRun,
+		From: "start", To: endOfTime, Reason: movedTo + m.to, DryRun: dryRun,
 		ArrivedBefore: originals.last.Add(time.Millisecond), MaxMessages: originals.messages,
 	}
 	err = m.post(ctx, cli.DevicePath(m.from)+"/history/corrections", rest.Marshal(request), &out)

@@ -156,6 +156,22 @@ func TestAMoveKeepsTheOriginalsOfVoidedCopies(t *testing.T) {
 	h.want("old", "1 2")
 }
 
+func TestReadingsMoveBackAndForth(t *testing.T) {
+	h := startSensorHistories(t)
+	h.Must(t, "device", "create", "a")
+	h.Must(t, "device", "create", "b")
+	h.add("a", 1, 2, 2)
+	h.add("b", 3)
+
+	from, to := "a", "b"
+	for range 4 {
+		h.Must(t, "mqtt", "sensors", "move", from, to)
+		h.want(from, "")
+		h.want(to, "1 2 2 3")
+		from, to = to, from
+	}
+}
+
 func TestAssignAdvisesAMoveThatCanBePasted(t *testing.T) {
 	h := startSensorHistories(t)
 	const old = "--force;$(x)"

@@ -41,14 +41,16 @@ type Sender struct {
 	Type    SenderType // nil without a type
 }
 
-// BatchOptions configure [ReadBatch]. All fields but OnReading are required.
+// BatchOptions configure [ReadBatch]. All fields but Series and OnReading are required.
 type BatchOptions struct {
 	importfile.Options
 	// LookUp is called once for each sender. It returns [device.ErrNotFound] for a sender that is not registered.
 	LookUp func(device.Ref) (Sender, error)
 	Now    time.Time
 	// MaxBytes limits the encoded readings.
-	MaxBytes  int64
+	MaxBytes int64
+	// Series sets the readings apart from equal ones of another series, which the import would otherwise skip.
+	Series    string
 	OnReading func()
 }
 
@@ -174,7 +176,7 @@ func (b *Batch) add(r *importfile.Reading) error {
 		b.first = append(b.first, out)
 	}
 
-	out.ID = s.identify(r)
+	out.ID = b.o.Series + s.identify(r)
 	if err := out.Check(b.o.Now.Add(clockSlack)); err != nil {
 		return err
 	}
