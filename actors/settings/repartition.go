@@ -20,6 +20,8 @@ func CheckRepartition(key string) error {
 		"bridge-sessions", "id-scope", "enrollment-group", "linked-hub", "device-ca", "user", "configuration", "update", "pipeline-fields", "deleted-type",
 		"reference", "reference-data", "reference-problem", "edge-file", "edge-file-data", LatestValues, AlarmTopic, "dashboard", "dashboard-picture", "device-type", "type-reread", "mqtt-rule", "mqtt-login", "origin":
 		// These name no partition and no offset.
+	case KeyReplaced:
+		// The value is an empty text.
 	case "dismissed":
 		// A dismissal has only counts and the IDs of devices.
 	case "topic-managed":

@@ -28,7 +28,7 @@ func TestFlatFilesAreDescribedAsTheyAreWritten(t *testing.T) {
 		"routes/webhooks/a.yaml":    "name: a\nurl: ${WEBHOOK_A_URL}\nauthorization: ${WEBHOOK_A_AUTHORIZATION}\n",
 		"routes/settings/a.yaml":    "fallback: off\nsystem_events: on\ntwin_activity: on\n",
 		"mqtt/a.yaml":               "devices: '*'\npublish: ['a,b/{id}']\nsubscribe: ['#']\n",
-		"mqtt/b.yaml":               "login: l\npublish: [a]\n",
+		"mqtt/b.yaml":               "login: l\npublish: [a/+]\nexcept: [a/b]\n",
 		"mqtt/sensors/b.yaml":       "name: b\nvia: login/*\ntemplate: t/{deviceId}\n",
 		"mqtt/sensors/a.yaml":       "name: a\nvia: g\ntemplate: t/#\nignore: [t/x]\nname_from: id\neach: all\nprefix: p-\ncreate: 5\ntags:\n  place:\n    floor: 2\n",
 	} {
@@ -44,7 +44,7 @@ func TestFlatFilesHaveEverySetting(t *testing.T) {
 	for _, c := range []struct {
 		definition any
 		fields     int
-	}{{topicapi.Settings{}, 6}, {devices.Routing{}, 6}, {devices.Route{}, 5}, {devices.Webhook{}, 4}, {rules.Rule{}, 3}, {rules.Subject{}, 4}, {store.Rule{}, 9}} {
+	}{{topicapi.Settings{}, 6}, {devices.Routing{}, 6}, {devices.Route{}, 5}, {devices.Webhook{}, 4}, {rules.Rule{}, 4}, {rules.Subject{}, 4}, {store.Rule{}, 9}} {
 		if reflect.TypeOf(c.definition).NumField() != c.fields {
 			t.Errorf("%T has a new field; add it to the kind's file and to the test above", c.definition)
 		}

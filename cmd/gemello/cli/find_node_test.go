@@ -33,7 +33,7 @@ var changingCommands = []string{
 	"mqtt clear", "mqtt disconnect", "mqtt publish", "problems dismiss", "problems restore",
 	"mqtt allow", "mqtt revoke", "mqtt sensors apply", "mqtt sensors assign", "mqtt sensors delete", "mqtt sensors move", "mqtt sensors unassign",
 	"device set", "device withdraw", "history delete", "history import", "history imports undo", "sql cancel", "type apply", "type delete", "type reread",
-	"history correct", "history corrections undo", "history void",
+	"history correct", "history corrections undo", "history void", "history restore", "history delete-set-aside",
 	"login", "logout", "schema-registry apply", "schema-registry delete",
 	"user create", "user delete", "user rotate", "user sign-out", "user update",
 }

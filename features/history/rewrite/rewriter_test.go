@@ -8,8 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api/rest"
-	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/features/history/deletions"
 	"github.com/gemello/gemello/features/history/recorder"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/persistence/history"
@@ -25,7 +26,9 @@ func TestOnlyTheSelectedRowsChange(t *testing.T) {
 	from := r.now().UnixMilli()
 	r.file("aabc")
 	r.send("a")
-	must(t, r.deleted.Add(t.Context(), "c", r.now().UnixMilli(), nil, device.Audit{}))
+	must(t, r.Facts.Settings.Transact(t.Context(), func(values map[string][]byte) ([]settings.Entry, error) {
+		return deletions.Hide(values, "c", r.now().UnixMilli(), nil)
+	}))
 	before, request := r.files(), r.request()
 	request.Arrived = request.Arrived.WithFromMillis(from)
 	request.DryRun = true
