@@ -145,6 +145,16 @@ func TestAGroupBelongsToTheAccountThatUsedItFirst(t *testing.T) {
 	if resp.ErrorCode != kerr.GroupAuthorizationFailed.Code || !strings.Contains(text(resp.ErrorMessage), "begins with bob-") {
 		t.Errorf("code %d: %s", resp.ErrorCode, text(resp.ErrorMessage))
 	}
+
+	// A program that begins to sign in is told how to keep its offsets.
+	resp = ask[*kmsg.FindCoordinatorResponse](clients["bob"], &kmsg.FindCoordinatorRequest{CoordinatorKey: "billing"}, 3)
+	if !strings.Contains(text(resp.ErrorMessage), "create a user with the group's name") {
+		t.Errorf("the group of an anonymous client is refused with: %s", text(resp.ErrorMessage))
+	}
+	s.SetAccounts("hub", append(accounts, viewer(t, "billing")))
+	if !commits(s, signedIn(t, s, "billing", "secret"), "billing") {
+		t.Error("the user with the group's name cannot use the group")
+	}
 }
 
 func TestAccountsOnALogWithUsers(t *testing.T) {

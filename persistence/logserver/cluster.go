@@ -52,7 +52,7 @@ func (s *server) findCoordinator(r *request) (kmsg.Response, error) {
 		if err := s.coordinates(r.conn, req.CoordinatorType, key); err != nil {
 			c.ErrorCode, c.ErrorMessage, c.NodeID, c.Port = err.Code, message(err.Code), -1, -1
 			if err.Code == kerr.GroupAuthorizationFailed.Code {
-				c.ErrorMessage = groupRefusal(r.conn)
+				c.ErrorMessage = s.groupRefusal(r.conn, key)
 			}
 		} else {
 			c.NodeID, c.Host, c.Port = nodeID, r.conn.via.host, r.conn.via.port

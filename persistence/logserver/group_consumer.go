@@ -13,7 +13,7 @@ func (s *server) consumerGroupHeartbeat(r *request) (kmsg.Response, error) {
 	if !s.mayReadGroup(r, req.Group) {
 		resp := r.response().(*kmsg.ConsumerGroupHeartbeatResponse)
 		resp.ErrorCode = kerr.GroupAuthorizationFailed.Code
-		resp.ErrorMessage = groupRefusal(r.conn)
+		resp.ErrorMessage = s.groupRefusal(r.conn, req.Group)
 		return resp, nil
 	}
 	if req.MemberID == ownerMember {

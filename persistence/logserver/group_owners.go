@@ -178,10 +178,20 @@ func (s *server) storeOwners(ctx context.Context, owner *groupOwner, groups ...s
 
 // groupRefusal explains which group names a client can use. FindCoordinator is the first request
 // for a group, and the only one of the classic protocol whose response has room for a message.
-func groupRefusal(c *conn) *string {
+func (s *server) groupRefusal(c *conn, group string) *string {
 	p := c.session.principal()
-	text := "this consumer group is reserved for the hub; choose another name"
-	if p.Name != anonymousUser {
+	_, owned := s.owners.of(group)
+	isOfAnonymous := !owned && s.namedFor(group) == "" && s.groupInUse(group)
+
+	var text string
+	switch {
+	case p.Name == anonymousUser:
+		text = "this consumer group is reserved for the hub; choose another name"
+	case p.Account != "" && isOfAnonymous:
+		// It may be this very program's group, and under another name the program would repeat or skip records.
+		text = fmt.Sprintf("user %s cannot use this consumer group, because it belongs to a client that has not signed in; to continue at its offsets, "+
+			"create a user with the group's name, and sign in as that user; to start anew, choose a name that begins with %[1]s-", p.Name)
+	default:
 		text = fmt.Sprintf("user %s cannot use this consumer group, because the name is reserved for the hub or another client; choose a name that begins with %[1]s-, such as %[1]s-notebook", p.Name)
 	}
 	return &text
