@@ -140,7 +140,7 @@ func readACL(a *cli.App, passwordFile, aclFile string) (*mosquitto.File, error) 
 		if err != nil {
 			return nil, fmt.Errorf("--acl: %w", err)
 		}
-		return &mosquitto.File{Text: string(text)}, nil
+		return &mosquitto.File{Text: string(text), UserIsClientID: passwordFile != "-" && mosquitto.UserIsClientID(passwordFile)}, nil
 	}
 	if passwordFile == "-" {
 		return nil, nil
@@ -148,7 +148,8 @@ func readACL(a *cli.App, passwordFile, aclFile string) (*mosquitto.File, error) 
 
 	path, acl, err := mosquitto.FindACL(passwordFile)
 	if err != nil {
-		return nil, fmt.Errorf("cannot take the ACL from Mosquitto's configuration: %w; name the ACL with --acl, or import a copy of the password file from another directory", err)
+		return nil, fmt.Errorf("cannot take the ACL from Mosquitto's configuration: %w; "+
+			"name the ACL with --acl, or give every user all topics by importing a copy of the password file from another directory", err)
 	}
 	if path == "" {
 		return nil, nil

@@ -63,6 +63,14 @@ func FindACL(passwordFile string) (path string, _ File, _ error) {
 	return path, file, err
 }
 
+// UserIsClientID returns [File.UserIsClientID] by the mosquitto.conf beside a password file, for an ACL that
+// is named by hand. People do that when [FindACL] fails, so the lines that can be read decide.
+func UserIsClientID(passwordFile string) bool {
+	c := config{dir: filepath.Dir(passwordFile), listeners: []*listener{{}}}
+	_ = c.read(filepath.Join(c.dir, "mosquitto.conf"), true)
+	return slices.ContainsFunc(c.listenersOf(passwordFile), func(l *listener) bool { return l.userIsClientID })
+}
+
 // read applies the lines of a file. Mosquitto follows include_dir only in the main file.
 func (c *config) read(name string, isMain bool) error {
 	text, err := textfile.Text(name, textfile.HashComments)
@@ -99,14 +107,11 @@ func (c *config) read(name string, isMain bool) error {
 			}
 		case "include_dir":
 			if isMain {
-				err = c.readDir(c.resolve(value))
+				err = cmp.Or(err, c.readDir(c.resolve(value)))
 			}
 		}
-		if err != nil {
-			return err
-		}
 	}
-	return nil
+	return err
 }
 
 // isKnownPlugin reports whether a plugin of Mosquitto 2.1 either decides on no topic, or does so by an ACL file.

@@ -59,3 +59,17 @@ func TestTheConfigurationNamesTheACL(t *testing.T) {
 		}
 	}
 }
+
+func TestAnACLThatIsNamedByHandKeepsTheMeaningOfTheClientID(t *testing.T) {
+	const inContainer = "include_dir /missing/conf.d\nacl_file /missing/acl\nlistener 1\n"
+
+	for config, want := range map[string]bool{inContainer: false, inContainer + "use_username_as_clientid true": true} {
+		dir := t.TempDir()
+		if err := os.WriteFile(filepath.Join(dir, "mosquitto.conf"), []byte(config), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got := UserIsClientID(filepath.Join(dir, "passwd")); got != want {
+			t.Errorf("%q gives %v", config, got)
+		}
+	}
+}
