@@ -11,7 +11,8 @@ var secretCommand = regexp.MustCompile(`(?i)\b((Mqtt|Web|Ifx)Password|Password[1
 // Redact returns an empty JSON object for a command, an answer or a log line that names a command for a
 // password or a token. It returns any other payload as it is.
 func Redact(topic string, payload []byte) []byte {
-	mayBeTasmota := hasPrefixLevel(topic, "stat/") || hasPrefixLevel(topic, "cmnd/")
+	isMovedResult := strings.HasSuffix(topic, "/RESULT") && hasPrefixLevel(topic, "tele/") // by the command Prefix2
+	mayBeTasmota := isMovedResult || hasPrefixLevel(topic, "stat/") || hasPrefixLevel(topic, "cmnd/")
 	if !mayBeTasmota || len(payload) == 0 {
 		return payload
 	}

@@ -16,10 +16,11 @@ import (
 var stateName = regexp.MustCompile(`(?i)^(` + strings.Join([]string{
 	// Relays, lights, fans and shutters.
 	`Power|PWM|FanSpeed|Dimmer|Color|HSBColor|White|CT|Channel|Scheme|Width|Fade|Speed|LedTable|Wakeup`,
-	`Shutter(Position|Tilt|Open|Close|Stop)?`,
-	// Inputs, and what the device has received.
+	`Shutter(Position|Tilt|Open|Close|Stop)?|IRHVAC`,
+	// Inputs, and what the device has received. Tasmota 8 and 9 send the first three on BUTTON1 and SWITCH1.
+	`Action|Trig|State|PIR`,
 	`Button|Switch|Rotary|Counter|DpType\dId|MCP230XX_(INT|OUT)|MPR121[A-D]|PCF8574[-_]\d_INP|DINGTIAN_CHG|FPrint`,
-	`(Ir|Rf|Zb|Mtr|Tuya)Received`,
+	`(Ir|Rf|Zb|Mtr|Tuya|S?Serial|Modbus)Received|TuyaSNS`,
 	// Measurements and their limits.
 	`Energy(Total|Today|Yesterday)?|Max(Power|Energy)Reached(Retry)?|(Power|Energy)Monitor|SSPMOverload`,
 	`Temperature|Humidity|TempUnit|Temp(Measured|Target)Set|ThermostatModeSet`,

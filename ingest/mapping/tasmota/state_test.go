@@ -15,6 +15,8 @@ func TestOnlyMessagesWithASecretAreRedacted(t *testing.T) {
 		{"home/plug/stat/PASSWORD", `{"Password1":"x"}`, true},
 		{"stat/plug/RESULT", `{"IfxToken":"x`, true},
 		{"stat/plug/LOGGING", `12:00:00.000 CMD: webpassword x`, true},
+		{"tele/plug/RESULT", `{"MqttPassword":"x"}`, true},
+		{"tele/plug/RESULT", `{"RfReceived":{"Data":"A1"}}`, false},
 		{"cmnd/plug/TmToken", `x`, true},
 		{"cmnd/plug/Password", `x`, true},
 		{"cmnd/plug/Backlog", `SSId2 home; Password2 x`, true},
@@ -28,6 +30,21 @@ func TestOnlyMessagesWithASecretAreRedacted(t *testing.T) {
 		}
 		if got := Redact(tc.topic, []byte(tc.payload)); string(got) != want {
 			t.Errorf("%s %s gives %s", tc.topic, tc.payload, got)
+		}
+	}
+}
+
+func TestTheEventsOfInputsStayWhole(t *testing.T) {
+	for _, tc := range []struct{ level, payload string }{
+		{"BUTTON1", `{"ACTION":"SINGLE"}`},
+		{"BUTTON1T", `{"TRIG":"HOLD"}`},
+		{"SWITCH1", `{"STATE":"ON"}`},
+		{"PIR1", `ON`},
+		{"RESULT", `{"IRHVAC":{"Power":"On","Temp":22}}`},
+		{"RESULT", `{"SerialReceived":{"pressure":20}}`},
+	} {
+		if got, ok := State("stat/plug/"+tc.level, []byte(tc.payload)); !ok || string(got) != tc.payload {
+			t.Errorf("%s %s gives %s, %v", tc.level, tc.payload, got, ok)
 		}
 	}
 }
