@@ -2691,6 +2691,8 @@ export interface components {
             properties?: JSONObject;
             /** @description Present if the device had a type, or if a correction has changed the message. With `by=measured`, only the readings in the range, oldest first. */
             readings?: components["schemas"]["HistoryReading"][];
+            /** @description Present with `markDecoded`, if `body` is a finished reading that no driver must read. */
+            decoded?: boolean;
             /** @description True if all readings of the message are voided. `body` is still what the device sent. */
             voided?: boolean;
             /** @description True if a correction has changed or voided a part of the message. `readings` has the result. */

@@ -34,6 +34,7 @@ import (
 //
 //  1. Export the old device's messages that are not voided.
 //  2. Import them into the new device. An import skips what it has added before, so a second run doubles nothing.
+//     Finished readings get an import of their own, because a driver would convert them a second time.
 //  3. Export the new device, and look for each message. The import's counts prove nothing, because an import
 //     also skips a copy that was voided since.
 //  4. Void the old device's messages up to the last exported arrival time. The node refuses if it finds more
@@ -116,7 +117,7 @@ func (m *move) run(ctx context.Context) error {
 }
 
 func (m *move) attempt(ctx context.Context) (out moved, _ error) {
-	originals, err := m.export(ctx, m.from, url.Values{"from": {"start"}})
+	originals, err := m.export(ctx, m.from, url.Values{"from": {"start"}, "markDecoded": {"true"}})
 	if err != nil || originals.messages == 0 {
 		return out, err
 	}
@@ -147,9 +148,10 @@ func (m *move) attempt(ctx context.Context) (out moved, _ error) {
 
 // exported has the messages of a device that are not voided, as JSON lines.
 type exported struct {
-	lines    []byte
+	raw      []byte // for the drivers of the new device
+	finished []byte // corrected, or imported as readings
 	messages int64
-	untyped  int64     // the messages that no driver has read, or will read again
+	untyped  int64     // the raw messages that no driver has read
 	last     time.Time // of arrival
 }
 
@@ -165,12 +167,12 @@ func (m *move) export(ctx context.Context, id string, query url.Values) (*export
 		return nil, fmt.Errorf("cannot export %s: %w", id, err)
 	}
 
-	e := &exported{lines: all.data[:0]}
+	e := &exported{raw: all.data[:0]}
 	for line := range bytes.Lines(all.data) {
 		var message struct {
-			Time              time.Time
-			Voided, Corrected bool
-			Readings          json.RawMessage
+			Time                       time.Time
+			Voided, Corrected, Decoded bool
+			Readings                   json.RawMessage
 		}
 		if err := json.Unmarshal(line, &message); err != nil {
 			return nil, fmt.Errorf("cannot decode the export of %s: %w", id, err)
@@ -179,16 +181,39 @@ func (m *move) export(ctx context.Context, id string, query url.Values) (*export
 			continue
 		}
 
-		e.lines = append(e.lines, line...)
 		e.messages++
-		if message.Readings == nil || message.Corrected {
-			e.untyped++
-		}
 		if message.Time.After(e.last) {
 			e.last = message.Time
 		}
+		if message.Corrected || message.Decoded {
+			e.finished = append(e.finished, line...)
+			continue
+		}
+
+		e.raw = append(e.raw, line...)
+		if message.Readings == nil {
+			e.untyped++
+		}
 	}
 	return e, nil
+}
+
+// each visits the readings that an import makes of the messages.
+func (e *exported) each(id string, visit func(*importfile.Reading)) error {
+	for _, lines := range [][]byte{e.raw, e.finished} {
+		if len(lines) == 0 {
+			continue
+		}
+
+		_, err := importfile.Read(lines, importfile.Options{Device: id, Raw: true}, func(r *importfile.Reading) error {
+			visit(r)
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // moveBuffer is a writer that takes at most maxMoveBytes.
@@ -202,24 +227,35 @@ func (b *moveBuffer) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-func (m *move) options() importfile.Options { return importfile.Options{Device: m.to, Raw: true} }
-
-// copy imports the messages into the new device, and returns the import's warnings.
+// copy imports the messages into the new device, and returns the warnings of the imports.
 func (m *move) copy(ctx context.Context, originals *exported) ([]string, error) {
 	series, err := m.lastMoveAway(ctx)
 	if err != nil {
 		return nil, err
 	}
 
-	batch, result, err := editapi.ReadBatch(originals.lines, editapi.BatchOptions{
-		Options: m.options(), Series: series, Now: time.Now(), MaxBytes: 4 * maxMoveBytes,
+	first, err := m.importLines(ctx, originals.finished, false, series, 0)
+	if err != nil {
+		return nil, err
+	}
+	second, err := m.importLines(ctx, originals.raw, true, series, originals.untyped)
+	return append(first, second...), err
+}
+
+func (m *move) importLines(ctx context.Context, lines []byte, raw bool, series string, untyped int64) (warnings []string, _ error) {
+	if len(lines) == 0 {
+		return nil, nil
+	}
+
+	batch, result, err := editapi.ReadBatch(lines, editapi.BatchOptions{
+		Options: importfile.Options{Device: m.to, Raw: raw}, Series: series, Now: time.Now(), MaxBytes: 4 * maxMoveBytes,
 		LookUp: func(device.Ref) (editapi.Sender, error) { return editapi.Sender{}, nil }, // the node runs the drivers
 	})
 	if err != nil {
 		return nil, err
 	}
 
-	result.Filled = originals.untyped // it is no news that these fill no field of a type
+	result.Filled = untyped // it is no news that these fill no field of a type
 	err = batch.Send("moved from "+m.from, false, result, func(body []byte, done float64) (out editapi.Imported, err error) {
 		m.flags.App.Progress.Bar(done)
 		err = m.post(ctx, "/history/import", body, &out)
@@ -245,21 +281,17 @@ func (m *move) lastMoveAway(ctx context.Context) (id string, _ error) {
 func (m *move) check(ctx context.Context, originals *exported) error {
 	missing := map[[sha256.Size]byte]int{}
 	first, last := originals.last.UnixMilli(), int64(0)
-	_, err := importfile.Read(originals.lines, m.options(), func(r *importfile.Reading) error {
+	err := originals.each(m.to, func(r *importfile.Reading) {
 		missing[fingerprint(r)]++
 		first, last = min(first, r.Time), max(last, r.Time)
-		return nil
 	})
 	if err != nil {
 		return err
 	}
 
 	copies, err := m.export(ctx, m.to, url.Values{"from": {string(pastsql.AppendTime(nil, first))}, "to": {string(pastsql.AppendTime(nil, last+1))}})
-	if err == nil && copies.messages > 0 {
-		_, err = importfile.Read(copies.lines, m.options(), func(r *importfile.Reading) error {
-			missing[fingerprint(r)]--
-			return nil
-		})
+	if err == nil {
+		err = copies.each(m.to, func(r *importfile.Reading) { missing[fingerprint(r)]-- })
 	}
 	if err != nil {
 		return err

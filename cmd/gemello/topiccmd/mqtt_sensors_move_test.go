@@ -7,6 +7,8 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -170,6 +172,34 @@ func TestReadingsMoveBackAndForth(t *testing.T) {
 		h.want(to, "1 2 2 3")
 		from, to = to, from
 	}
+}
+
+func TestAMoveConvertsNoReadingTwice(t *testing.T) {
+	h := startSensorHistories(t)
+	const doubling = `{name: doubling, devices: "tags.model = 'x'", fields: {v: {type: number}}, drivers: [{select: {v: "v * 2"}}]}`
+	file := filepath.Join(t.TempDir(), "type.yaml")
+	if err := os.WriteFile(file, []byte(doubling), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	h.Must(t, "type", "apply", file)
+	for _, id := range []string{"a", "b", "c"} {
+		h.Must(t, "device", "create", id, "--tags", `{"model":"x"}`)
+	}
+
+	h.add("a", 1)
+	at := func(hours time.Duration) string { return time.Now().UTC().Add(-hours * time.Hour).Format(time.RFC3339) }
+	wrong := at(2)
+	messages := fmt.Sprintf("time,v\n%s,10\n%s,20\n", at(1), wrong)
+	if code, _, stderr := h.Run(t, messages, "history", "import", "-", "--device", "a", "--raw"); code != cli.ExitDone {
+		t.Fatal(stderr)
+	}
+	h.Must(t, "history", "correct", "a", "--at", wrong, "v=7")
+	want := h.values("a")
+
+	h.Must(t, "mqtt", "sensors", "move", "a", "b")
+	h.want("b", want)
+	h.Must(t, "mqtt", "sensors", "move", "b", "c")
+	h.want("c", want)
 }
 
 func TestAssignAdvisesAMoveThatCanBePasted(t *testing.T) {

@@ -25,6 +25,7 @@ type deviceRequest struct {
 	device.Ref // without a module: the messages of the device and of all its modules
 	pastsql.Range
 	skipDamaged bool
+	markDecoded bool
 	limited     bool // the user is limited to a group
 	reader      history.Reader
 }
@@ -38,6 +39,9 @@ func (h *handler) parseDeviceRequest(c *rest.Call) (r deviceRequest, err error) 
 	}
 	if r.skipDamaged, err = strconv.ParseBool(cmp.Or(q.Get("skipDamaged"), "false")); err != nil {
 		return r, fmt.Errorf("%w: invalid value %.20q for 'skipDamaged'; use true or false", device.ErrArgument, q.Get("skipDamaged"))
+	}
+	if r.markDecoded, err = strconv.ParseBool(cmp.Or(q.Get("markDecoded"), "false")); err != nil {
+		return r, fmt.Errorf("%w: invalid value %.20q for 'markDecoded'; use true or false", device.ErrArgument, q.Get("markDecoded"))
 	}
 	if r.Range, err = pastsql.ParseRange(q.Get("from"), q.Get("to"), h.Now()); err != nil {
 		return r, err
@@ -123,7 +127,7 @@ func (h *handler) writeMessages(ctx context.Context, r *deviceRequest, format en
 	}
 
 	lines := newMessageLines(w)
-	lines.measured = r.Measured
+	lines.measured, lines.markDecoded = r.Measured, r.markDecoded
 	var out messageWriter = lines
 	if format.HasColumns() {
 		out = &messageTable{format.NewEncoder(w, survey.columns()), splitter}

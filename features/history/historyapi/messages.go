@@ -40,6 +40,8 @@ type messageLines struct {
 	scanner  *sql.Scanner
 	envelope *sql.Envelope // empty
 	measured bool          // the range is by measurement
+
+	markDecoded bool
 }
 
 func newMessageLines(w io.Writer) messageLines {
@@ -99,6 +101,9 @@ func (m messageLines) appendMessage(b []byte, row *history.Row) []byte {
 	}
 	if len(row.Readings) > 0 {
 		b = appendReadingsJSON(append(b, `,"readings":`...), row)
+	}
+	if m.markDecoded && row.ImportedAsReading() {
+		b = append(b, `,"decoded":true`...)
 	}
 
 	switch readings := device.Readings(row.Readings); {

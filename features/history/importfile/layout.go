@@ -24,7 +24,7 @@ const (
 	// These names are taken for the device only if nothing else names the device.
 	weakDeviceNames = "sensor sensorid deveui serial serialnumber entityid gerät"
 	// envelopeNames are the members of a message in JSON lines, and the columns of the history's own files.
-	envelopeNames = "time measured body encoding compression decompressed module properties readings voided corrected device deviceid partition offset"
+	envelopeNames = "time measured body encoding compression decompressed module properties readings voided corrected decoded device deviceid partition offset"
 )
 
 func among(names, name string) bool {
