@@ -132,6 +132,22 @@ func TestAListNotesWhatWasDamagedOrMissingOnTheHub(t *testing.T) {
 	}
 }
 
+func TestVerifyNamesEachFileOfADamagedObject(t *testing.T) {
+	l := newLocation(t)
+	write(t, l, options(map[string]string{"archive/a.csv": "same", "archive/b.csv": "same"}))
+	decay(t, l.Files.Locate(objectOf(t, l, 1, "archive/a.csv")))
+
+	faults, err := (&Reader{Location: l, Progress: io.Discard}).Verify(t.Context(), load(t, l, 1))
+	if err != nil || len(faults) != 2 {
+		t.Fatalf("verify has found %v, %v", faults, err)
+	}
+	for _, f := range faults {
+		if !strings.Contains(f.Err.Error(), f.File) {
+			t.Errorf("the error of %s is %v", f.File, f.Err)
+		}
+	}
+}
+
 func TestTheNextBackupStoresWhatVerifyHasFoundDamaged(t *testing.T) {
 	l, files := newLocation(t), map[string]string{dayFile: "1111", "pki/ca.key": "2222"}
 	write(t, l, options(map[string]string{dayFile: "1111", "pki/ca.key": "2222", logFile: "3333"}))

@@ -31,7 +31,7 @@ type Reader struct {
 
 	buffer   []byte
 	stored   objectSet
-	verified map[string]error // by checksum
+	verified map[string]Fault // by checksum; an intact object has no error
 }
 
 // open opens the newest copy of an object, and returns where that is.
@@ -41,7 +41,7 @@ func (r *Reader) open(ctx context.Context, sum string) (object *watchedFile, whe
 		if err != nil {
 			return nil, "", err
 		}
-		r.stored, r.verified = stored, map[string]error{}
+		r.stored, r.verified = stored, map[string]Fault{}
 	}
 
 	name := r.stored.newest(sum).Name
@@ -73,18 +73,20 @@ func (r *Reader) read(ctx context.Context, f *File, w io.Writer) error {
 		return fmt.Errorf("%w: its file %s does not match its checksum (%s)", ErrDamaged, f.Name, where)
 	}
 
-	r.verified[f.Sum] = nil
+	r.verified[f.Sum] = Fault{}
 	return nil
 }
 
 // verify is like read, but reads an object only once for all backups.
 func (r *Reader) verify(ctx context.Context, f *File) error {
-	err, isKnown := r.verified[f.Sum]
-	if !isKnown {
-		err = r.read(ctx, f, io.Discard)
+	// An error names its file, and files with the same content share an object.
+	if known, isKnown := r.verified[f.Sum]; isKnown && (known.Err == nil || known.File == f.Name) {
+		return known.Err
 	}
+
+	err := r.read(ctx, f, io.Discard)
 	if IsUnreadable(err) {
-		r.verified[f.Sum] = err
+		r.verified[f.Sum] = Fault{File: f.Name, Err: err}
 	}
 	return err
 }
@@ -114,8 +116,8 @@ func (r *Reader) ReportDamage(ctx context.Context, ofLists bool) error {
 	if ofLists {
 		sums = append(sums, suspectLists)
 	}
-	for sum, err := range r.verified {
-		if errors.Is(err, ErrDamaged) && len(r.stored[sum]) > 0 { // a backup notices a missing object by itself
+	for sum, fault := range r.verified {
+		if errors.Is(fault.Err, ErrDamaged) && len(r.stored[sum]) > 0 { // a backup notices a missing object by itself
 			sums = append(sums, sum)
 		}
 	}

@@ -154,7 +154,7 @@ func (w *writer) checkObjects(ctx context.Context, previous time.Time) error {
 	}
 
 	w.withheld, w.suspectsLists = map[string]bool{}, suspects[suspectLists]
-	reader := Reader{Location: w.Location, Progress: io.Discard, buffer: w.buffer, stored: w.stored, verified: map[string]error{}}
+	reader := Reader{Location: w.Location, Progress: io.Discard, buffer: w.buffer, stored: w.stored, verified: map[string]Fault{}}
 	for sum := range w.stored {
 		object := w.stored.newest(sum)
 		hasTurn := int64(crc32.ChecksumIEEE([]byte(sum)))%checkedWithin == w.Backup.Number%checkedWithin

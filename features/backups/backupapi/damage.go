@@ -58,6 +58,6 @@ func (r *Result) damageOfLocation() Damage {
 	return Damage{
 		Cause: cause, Detail: cause,
 		Impact: "the hub no longer has those files, so a restore of such a backup fails or lacks them; a failing disk or a lifecycle rule may be the cause",
-		Remedy: fmt.Sprintf("delete %s at the location, and make a new backup", strings.Join(lists, " ")),
+		Remedy: fmt.Sprintf("once you can do without such a backup, delete %s at the location, and make a new backup", strings.Join(lists, " ")),
 	}
 }
