@@ -82,7 +82,8 @@ func All(o Options) []hub.Feature {
 		schemaregistry.Feature(),
 		delivery.Feature(&outputs, delivery.Needs{MQTT: broker.Publisher, Announcer: rules.Announcer, Fields: types.Fields, Units: types.Units, Tables: past.Reader, Commits: commits}, o.Sink),
 		history.Feature(&past, history.Needs{
-			Types: types.Stored, TypeOf: importType(&types), Fields: types.Fields, Doubts: repairs.Doubts, SoFar: repairs.SoFar, Commits: commits, Backups: &saved,
+			Types: types.Stored, TypeOf: importType(&types), Fields: types.Fields, Commits: commits, Backups: &saved,
+			Doubts: repairs.Doubts, Repair: repairs.Remedy, SoFar: repairs.SoFar,
 		}, o.History),
 		dashboards.Feature(),
 		sso.Feature(),

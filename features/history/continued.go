@@ -9,12 +9,14 @@ import (
 	"path"
 	"slices"
 
+	"github.com/gemello/gemello/actors/partition/marks"
 	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/features/history/measured"
 	"github.com/gemello/gemello/features/history/recorder"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/persistence/history/table"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/reasons"
 	"github.com/gemello/gemello/windows/rowid"
 )
 
@@ -161,12 +163,29 @@ func (c *restoredCopy) announceNewerRows(ctx context.Context, topic string) erro
 		return err
 	}
 
-	writers, err := c.p.Actors.Catalog.Repairables()
-	for i := 0; i < len(writers) && err == nil; i++ {
-		if w := &writers[i]; len(byDay) > 0 && w.Repair > 0 && slices.Contains(w.Results, topic) {
+	return c.markWindows(ctx, topic, c.lost.Restored, slices.Collect(maps.Values(byDay)), reasons.BeyondRepair)
+}
+
+// markWindows starts the repairs for some event times of the pipelines that write a topic. Windows that are older than a
+// pipeline's setting repair come into doubt instead, with a cause.
+func (k *keeper) markWindows(ctx context.Context, topic string, at int64, events []recorder.DeviceSpan, cause reasons.Code) error {
+	writers, err := k.p.Actors.Catalog.Repairables()
+	if err != nil {
+		return err
+	}
+
+	var list []marks.Mark
+	for i := range writers {
+		w := &writers[i]
+		if isConcerned := w.Repair > 0 || cause != reasons.BeyondRepair; isConcerned && slices.Contains(w.Results, topic) {
 			w.OwnTime = false // the spans have event times already
-			err = c.p.Actors.Catalog.AppendMarks(ctx, marksOf(w, c.lost.Restored, slices.Collect(maps.Values(byDay))))
+			list = append(list, marksOf(w, at, events)...)
 		}
 	}
-	return err
+	for i := range list {
+		if list[i].Cause != "" {
+			list[i].Cause = cause
+		}
+	}
+	return publishMarks(ctx, k.p, list)
 }

@@ -49,6 +49,8 @@ type Needs struct {
 	Fields func() []history.Field
 	// Doubts returns the doubtful windows of a topic.
 	Doubts func(ctx context.Context, topic string) (doubts.Table, error)
+	// Repair requests the repair of a pipeline's doubtful windows.
+	Repair func(ctx context.Context, pipeline string, by device.Audit) error
 	// SoFar computes the rows of open windows.
 	SoFar pastsql.SoFar
 	// Commits lets a backup hold back the manifests.
@@ -160,7 +162,7 @@ func openKeeper(p *hub.Parts, needs Needs, registry *topics.Registry, deleted *d
 		p: p, location: location, topics: registry, deleted: deleted, changes: rewriting.corrections, sharing: watchSharing(p, location), metrics: newMetrics(p.Registerer),
 		mirrors: topics.NewMirrors(p.Actors.SharedSettings()), store: manifest.NewStore(location, hubID), lastRecorded: p.Clock.Now(), settled: make(chan struct{}),
 		reading: share.New(share.Options{Size: 2, Reserved: 1, PerHolder: 1, Waiting: math.MaxInt}),
-		saved:   needs.Backups, rewriting: rewriting,
+		saved:   needs.Backups, rewriting: rewriting, doubtsOf: needs.Doubts, repair: needs.Repair,
 	}
 	k.shared.Store(k.sharing == nil)
 	k.role = p.Lead(lead.Job{Name: "history", Run: func(ctx context.Context) { k.lead(ctx, rewriting) }})

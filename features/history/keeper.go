@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/lead"
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/history/corrections"
 	"github.com/gemello/gemello/features/history/deletions"
 	"github.com/gemello/gemello/features/history/manifest"
@@ -20,6 +21,7 @@ import (
 	"github.com/gemello/gemello/persistence/destination"
 	"github.com/gemello/gemello/persistence/files/sharing"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows/doubts"
 )
 
 const (
@@ -62,6 +64,8 @@ type keeper struct {
 
 	saved     Backups
 	rewriting *rewriter
+	doubtsOf  func(ctx context.Context, topic string) (doubts.Table, error)
+	repair    func(ctx context.Context, pipeline string, by device.Audit) error
 	// readerOf returns a reader of the log and of the files in any store. That reader does not wait for settled.
 	readerOf func(*manifest.Store) history.Reader
 
@@ -172,6 +176,11 @@ func (k *keeper) watch(ctx context.Context) {
 	k.mu.Lock()
 	k.topicProblems = own
 	k.mu.Unlock()
+	k.refresh(ctx)
+}
+
+// refresh brings the node's health up to date.
+func (k *keeper) refresh(ctx context.Context) {
 	_, problems := k.survey(ctx)
 	if !errors.Is(ctx.Err(), context.Canceled) {
 		k.publish(problems)

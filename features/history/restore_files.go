@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/history/logsource"
@@ -23,6 +24,8 @@ import (
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/persistence/offsetgap"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/doubts"
+	"github.com/gemello/gemello/windows/reasons"
 )
 
 // Backups gives the history single files from the hub's exact backups; see package backups.
@@ -54,7 +57,11 @@ func (k *keeper) beginRestore(ctx context.Context, action string, by device.Audi
 		k.restoring.Unlock()
 		return nil, err
 	}
-	return k.restoring.Unlock, nil
+
+	return func() {
+		k.refresh(ctx) // the owner looks at the problems next
+		k.restoring.Unlock()
+	}, nil
 }
 
 // Restore implements [statusapi.Restorer].
@@ -88,7 +95,65 @@ func (k *keeper) Restore(ctx context.Context, request statusapi.RestoreRequest, 
 			return r.result, fmt.Errorf("cannot restore the history of %s: %w%.0w", source.Name, err, device.ErrUnavailable)
 		}
 	}
+
+	if err := k.retryRepairs(ctx, by); err != nil { // the rows stay in doubt, and their warning names the repair
+		k.p.Logger.Debug("cannot retry the repairs that a lost file has stopped", "err", err)
+	}
 	return r.result, nil
+}
+
+// retryRepairs requests the repairs again that a lost file has stopped. They either compute their rows, or store what
+// stops them now.
+//
+// A request computes all doubtful windows of a pipeline and its chain. So there is none if that could take a decision
+// from the owner, such as whether an edit applies to the past.
+func (k *keeper) retryRepairs(ctx context.Context, by device.Audit) error {
+	pipelines, err := k.p.Actors.Catalog.Repairables()
+	if err != nil {
+		return err
+	}
+
+	isStopped := func(e doubts.Entry) bool {
+		return e.Cause.Code == reasons.InputChanged && e.Obstacle.Code == reasons.LostFile
+	}
+	var stopped []string
+	for i := range pipelines {
+		p := &pipelines[i]
+		open, err := k.ownDoubts(ctx, p)
+		if err != nil {
+			return err
+		}
+
+		isUndecided := len(open.Where(isStopped)) < len(open)
+		isInChain := slices.ContainsFunc(p.Sources, func(source string) bool { return source != history.Devices })
+		switch {
+		case isUndecided && isInChain:
+			return nil
+		case !isUndecided && len(open) > 0:
+			stopped = append(stopped, p.Name)
+		}
+	}
+
+	for _, name := range stopped {
+		err = errors.Join(err, k.repair(ctx, name, by))
+	}
+	return err
+}
+
+// ownDoubts returns the doubts of a pipeline that await its owner.
+func (k *keeper) ownDoubts(ctx context.Context, p *catalog.Repairable) (open doubts.Set, _ error) {
+	awaitsOwner := func(e doubts.Entry) bool { return e.Pipeline == p.Name && e.IsOpen() && e.State != doubts.Pending }
+
+	for _, topic := range p.Results {
+		table, err := k.doubtsOf(ctx, topic)
+		if err != nil {
+			return nil, err
+		}
+		for _, w := range table.Writers {
+			open = append(open, w.Entries.Where(awaitsOwner)...)
+		}
+	}
+	return open, nil
 }
 
 func (r *fileRestore) openBackups(ctx context.Context, request statusapi.RestoreRequest) (err error) {
@@ -107,7 +172,8 @@ func (r *fileRestore) openBackups(ctx context.Context, request statusapi.Restore
 		r.result.Warning = "no backup was tried, because " + err.Error()
 		return nil
 	}
-	return fmt.Errorf("cannot read the backups: %s; if they are gone for good, run '%s'%.0w", err.Error(), giveUpCommand(), rest.ErrConflict)
+	return fmt.Errorf("cannot read the backups: %s; or run %s LOCATION, for a bucket with the --backup.s3 flags; only if the backups are gone for good, run '%s'%.0w",
+		err.Error(), restoreCommand(), giveUpCommand(), rest.ErrConflict)
 }
 
 func (r *fileRestore) restoreSource(ctx context.Context, source string) error {
@@ -152,8 +218,7 @@ func (r *fileRestore) restoreFile(ctx context.Context, source string, f *manifes
 	case isBack:
 		outcome, err = statusapi.TakenFromBackup, r.takeBack(ctx, source, where)
 	case r.givesUp:
-		outcome = statusapi.GivenUp
-		_, err = r.delegate(ctx, flushRequest{GiveUp: &lostFile{Source: source, Name: f.Name}})
+		outcome, err = statusapi.GivenUp, r.doWithout(ctx, source, f)
 	}
 
 	if outcome == statusapi.StillLost || err != nil {
@@ -163,6 +228,20 @@ func (r *fileRestore) restoreFile(ctx context.Context, source string, f *manifes
 	}
 	r.note(source, where, outcome)
 	return err
+}
+
+// doWithout gives a file up. Its gap is known by arrival, which a query for the windows of a result topic does not
+// look at. So those windows are computed again, or come into doubt.
+func (r *fileRestore) doWithout(ctx context.Context, source string, f *manifest.File) error {
+	_, err := r.delegate(ctx, flushRequest{GiveUp: &lostFile{Source: source, Name: f.Name}})
+	if err != nil || f.Labels.Labeled == 0 {
+		return err
+	}
+
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), watchTimeout) // a repeated request finds no such file
+	defer cancel()
+	ends := recorder.DeviceSpan{Span: windows.BetweenMillis(f.Labels.FirstEnd, f.Labels.LastEnd)}
+	return r.markWindows(ctx, source, r.p.Past.Now().UnixMilli(), []recorder.DeviceSpan{ends}, reasons.LostFile)
 }
 
 func (r *fileRestore) note(source, where, outcome string) {

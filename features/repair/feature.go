@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/repair/follower"
 	"github.com/gemello/gemello/features/repair/leader"
 	"github.com/gemello/gemello/features/repair/schedule"
@@ -40,6 +41,16 @@ type Needs struct {
 type Exports struct {
 	doubts *follower.Follower
 	soFar  *sofar.Service
+	leader *leader.Service
+}
+
+// Remedy requests the repair of the doubtful windows of a pipeline and of the chain behind it.
+func (e *Exports) Remedy(ctx context.Context, name string, by device.Audit) error {
+	if e.leader == nil { // an edge gateway has no doubts
+		return nil
+	}
+	_, err := e.leader.Request(ctx, name, pipelineapi.RepairRequest{Doubtful: true}, by)
+	return err
 }
 
 // Doubts returns the doubtful windows of a topic. An edge gateway has none.
@@ -80,7 +91,7 @@ func Feature(exports *Exports, needs Needs, adapt func(*leader.Options)) hub.Fea
 			}
 		}
 		open := sofar.New(sofar.Options{Pipelines: p.Actors.Runner, Doubts: o.Doubts, Compile: o.Compile, Compute: o.Compute, Registerer: p.Registerer})
-		*exports = Exports{doubts: o.Doubts, soFar: open}
+		*exports = Exports{doubts: o.Doubts, soFar: open, leader: s}
 
 		p.Lead(lead.Job{Name: "repairs", Run: s.Lead, OnPartitionZero: true})
 		hooks.Repairs, hooks.Calls, hooks.Run = admin{s, open}, s.Calls(), o.Doubts.Run

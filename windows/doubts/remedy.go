@@ -71,7 +71,7 @@ func (d Doubt) Advice() string {
 		return "to keep them as they are, " + run
 	case Repair:
 		if d.Obstacle.Code == reasons.LostFile {
-			run = "once the file is back or given up, " + run
+			run = fmt.Sprintf("run '%s', and if the rows stay in doubt, %s", shellword.Gemello("history", "restore"), run)
 		}
 	}
 	return run + " to compute them again, or add --accept to keep them"

@@ -10,6 +10,7 @@ import (
 
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/features/history/statusapi"
+	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/internal/printable"
 	"github.com/gemello/gemello/persistence/disk"
@@ -28,7 +29,8 @@ func newHistoryRestoreCmd(a *cli.App) *cobra.Command {
 			"the exact backups. LOCATION is a folder on the node's machine, or a bucket. The default is backup.location, or else " +
 			"the location of the last gemello backup --to.\n\n" +
 			"The command fails if no backup has a file. With --give-up, the history does without such a file for good, and " +
-			"queries of its time warn of the gap.",
+			"queries of its time warn of the gap.\n\n" +
+			"To print the history of a device with the ID restore, add a flag of gemello history, such as --from.",
 		Example: "gemello history restore\ngemello history restore /mnt/backups/hub\ngemello history restore --give-up",
 	}
 	giveUp := cmd.Flags().Bool("give-up", false, "take the files that no backup has out of the history")
@@ -37,6 +39,9 @@ func newHistoryRestoreCmd(a *cli.App) *cobra.Command {
 
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		request := statusapi.RestoreRequest{GiveUp: *giveUp}
+		if len(args) == 0 && len(bucket.Args()) > 0 {
+			return config.Usagef("the --backup.s3 flags need a bucket; add the argument s3://BUCKET/PREFIX")
+		}
 		if len(args) > 0 {
 			where, err := exactRequest(args[0], false, bucket)
 			if err != nil {
@@ -69,7 +74,7 @@ func printRestoredFiles(f *cli.AdminFlags, result statusapi.Restored) (err error
 
 	text += fmt.Sprintf("checked %s of the history, and found %d missing or damaged\n", plural.Count(result.Checked, "file"), len(result.Files))
 	if counts[statusapi.TakenFromBackup] > 0 {
-		text += "if rows have come into doubt meanwhile, 'gemello problems' names their repair\n"
+		text += "if rows stay in doubt, 'gemello problems' says what to do\n"
 	}
 	if result.Warning != "" {
 		text += warningLines([]string{result.Warning})

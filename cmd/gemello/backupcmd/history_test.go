@@ -28,13 +28,17 @@ func startPastHub(t *testing.T, history string, flags ...string) *pastHub {
 	h := &pastHub{t: t, history: history, backups: t.TempDir(), flags: append(flags, "--history.location", history, "--log.partitions", "1")}
 	h.Node = cmdtest.StartNode(t, filepath.Join(t.TempDir(), "data"), h.flags...)
 	h.Must(t, "device", "create", "pump")
-	h.Must(t, "pipeline", "apply", "daily", "--delay", "1s", "--repair", "14d", "--query",
-		"SELECT deviceId, SUM(v) AS v INTO daily FROM devices TIMESTAMP BY COALESCE(ts, $time) GROUP BY deviceId, TumblingWindow(day, 1)")
+	h.applyDaily("SUM(v)")
 
 	h.importDays(10, 2, 3, 4)
 	h.await("devices", 30)
 	h.await("daily", 30)
 	return h
+}
+
+func (h *pastHub) applyDaily(total string) {
+	h.Must(h.t, "pipeline", "apply", "daily", "--delay", "1s", "--repair", "14d", "--query",
+		"SELECT deviceId, "+total+" AS v INTO daily FROM devices TIMESTAMP BY COALESCE(ts, $time) GROUP BY deviceId, TumblingWindow(day, 1)")
 }
 
 func noonOf(daysAgo int) string {
@@ -131,7 +135,7 @@ func TestAChosenBackupReplacesANewerHistory(t *testing.T) {
 
 		h.awaitOutput("'gemello history delete-set-aside'", "problems")
 		h.Expect(t, cli.ExitDone, "", "history delete-set-aside", "deleted", "!deleted 0")
-		h.Expect(t, cli.ExitDone, "", "status --json", "!_set-aside")
+		h.Expect(t, cli.ExitDone, "", "status --json", "!_set-aside", "!delete-set-aside")
 		h.Expect(t, cli.ExitDone, "", "audit", "delete-set-aside")
 		h.await("devices", 30)
 	}
@@ -168,6 +172,44 @@ func TestAContinuedHistoryIsMendedAndTheTablesFollowIt(t *testing.T) {
 	h.await("daily", 30)
 }
 
+func TestAContinuedResultTopicFollowsTheRestoredQuery(t *testing.T) {
+	slow(t)
+	h := startPastHub(t, t.TempDir())
+	h.Must(t, "topic", "set", "daily", "--history", "30d")
+	h.backUp()
+
+	h.applyDaily("SUM(v) * 2")
+	h.Must(t, "pipeline", "repair", "daily")
+	h.await("daily", 60)
+	h.merge()
+
+	h.restore()
+	h.await("daily", 30)
+	h.Expect(t, cli.ExitDone, "", "status --json", "!_set-aside")
+}
+
+func TestTheRowsOfAResultFileThatIsGivenUpAreComputedAgain(t *testing.T) {
+	slow(t)
+	h := startPastHub(t, t.TempDir())
+	h.Must(t, "topic", "set", "daily", "--history", "30d")
+	h.merge()
+	h.damage("../topics/daily/date=*/*")
+
+	h.Expect(t, cli.ExitDone, "", "history restore --give-up", "gave up")
+	h.await("daily", 30)
+}
+
+func TestADeviceCannotHideTheCommandThatRestoresFiles(t *testing.T) {
+	slow(t)
+	h := startPastHub(t, t.TempDir())
+	h.Must(t, "device", "create", "restore")
+	h.Request(t, []string{"--device", "restore"}, "POST", "/devices/restore/messages/events", `{"v":4711}`)
+
+	h.awaitOutput("4711", "history", "restore", "--from", "1h")
+	h.Expect(t, cli.ExitDone, "", "history restore", "found 0 missing or damaged")
+	h.Expect(t, cli.ExitUsage, "", "history restore --backup.s3.region eu", "need a bucket")
+}
+
 func TestALostFileComesBackWithTheCorrectionsThatItHasMissed(t *testing.T) {
 	slow(t)
 	h := startPastHub(t, t.TempDir())
@@ -197,7 +239,7 @@ func TestALateReadingCountsOnceItsFileIsBackButNotIfThatIsGivenUp(t *testing.T) 
 	for _, days := range []int{4, 5} {
 		h.Request(t, []string{"--device", "pump"}, "POST", "/devices/pump/messages/events", fmt.Sprintf(`{"ts":%q,"v":1}`, noonOf(days)))
 	}
-	h.awaitOutput("once the file is back or given up, run 'gemello pipeline repair daily'", "sql", sumOfV+"daily", "--from", "7d")
+	h.awaitOutput("run 'gemello history restore', and if the rows stay in doubt", "sql", sumOfV+"daily", "--from", "7d")
 
 	h.Expect(t, cli.ExitFailed, "", "history restore", "restored", "cannot restore", "'gemello history restore --give-up'")
 	h.awaitOutput("'gemello history restore --give-up'", "problems")
@@ -205,7 +247,6 @@ func TestALateReadingCountsOnceItsFileIsBackButNotIfThatIsGivenUp(t *testing.T) 
 	h.await("devices", 32)
 	h.awaitOutput("was given up", "sql", sumOfV+"devices", "--from", "7d")
 
-	h.Run(t, "", "pipeline", "repair", "daily")
 	h.await("daily", 31)
 	h.awaitOutput(`{"v":131}`, "sql", sumOfV+"daily", "--from", "7d", "--format", "jsonl")
 	h.awaitOutput("'gemello pipeline repair daily --accept'", "problems")

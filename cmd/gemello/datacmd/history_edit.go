@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/cmd/gemello/cli"
@@ -30,15 +31,24 @@ func NewHistoryCmds(a *cli.App) *cobra.Command {
 // AllowDeviceNamedLikeCommand makes "gemello history import" and "gemello history delete" print the history
 // of the device with that ID, as they did before those subcommands existed. Each subcommand needs an
 // argument, so a command line that is valid for their parent cannot mean them. The exceptions, such as "gemello history
-// imports" and "restore", run unless there is such a device.
+// imports", run unless there is such a device. "gemello history restore" is the remedy for a history that cannot be
+// read, so it runs unless a flag is meant for the parent.
 func AllowDeviceNamedLikeCommand(a *cli.App, root *cobra.Command, args []string) {
 	sub, rest, err := root.Find(args)
 	if err != nil || !sub.HasParent() || cli.CommandName(sub.Parent()) != "history" || slices.Contains(rest, "-h") || slices.Contains(rest, "--help") {
 		return
 	}
-	if trial := newHistoryCmd(a); trial.Flags().Parse(rest) != nil || trial.Flags().NArg() > 0 {
+	trial := newHistoryCmd(a).Flags()
+	if trial.Parse(rest) != nil || trial.NArg() > 0 {
 		return
 	}
+
+	hasParentFlag := false
+	trial.Visit(func(f *pflag.Flag) { hasParentFlag = hasParentFlag || sub.Flags().Lookup(f.Name) == nil })
+	if sub.Name() == "restore" && !hasParentFlag {
+		return
+	}
+
 	parent, usage := sub.Parent(), sub.CommandPath()+strings.TrimPrefix(sub.Use, sub.Name())
 	parent.RemoveCommand(sub)
 	show := parent.RunE
