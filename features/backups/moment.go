@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"path"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/persistence/backupstore"
 	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/sinks/encode"
 )
 
 const (
@@ -105,7 +107,15 @@ func (s *service) captureCommitted(ctx context.Context, m *moment) error {
 		return nil
 	}
 	isTemporary := func(name string) bool { return strings.HasPrefix(path.Base(name), ".") }
-	return m.addFolder(folder{dir: archive, as: datadir.ArchiveDir, skips: isTemporary, mayVanish: true})
+	return m.addFolder(folder{dir: archive, as: datadir.ArchiveDir, skips: isTemporary, mayVanish: true, check: checkSinkFile})
+}
+
+// checkSinkFile compares the file of a sink with its checksums, which only Parquet has.
+func checkSinkFile(name string, content io.ReaderAt, size int64) error {
+	if path.Ext(name) != ".parquet" {
+		return nil
+	}
+	return encode.CheckParquet(content, size)
 }
 
 // captureUploads adds uploads, update images and the checkpoints of Event Hubs consumers.

@@ -103,7 +103,7 @@ func (k *keeper) appendFiles(files []backupstore.Source, m *manifest.Manifest) (
 		file := backupstore.FromStore(datadir.HistoryDir+"/"+stored.Name, k.location, stored)
 
 		// The history reports a lost file by itself, also after a restore. That must not end all backups.
-		file.MayVanish = true
+		file.MayVanish, file.IsNeeded = true, true
 		file.Check = checkOf(&m.Files[i])
 		files = append(files, file)
 	}

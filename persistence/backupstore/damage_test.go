@@ -25,7 +25,7 @@ func checked(hours int, files map[string]string) WriteOptions {
 
 	for i := range o.Sources {
 		s := &o.Sources[i]
-		s.Check, s.MayVanish = checkText, true
+		s.Check, s.MayVanish, s.IsNeeded = checkText, true, true
 		if s.Size == 0 {
 			s.Open = openMissing
 		}

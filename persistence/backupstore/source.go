@@ -26,9 +26,10 @@ type Source struct {
 
 	// Secret files are sealed. They must be small.
 	Secret bool
-	// MayVanish leaves the file out if it no longer exists, as an upload that its owner has deleted. If the file has
-	// a Check, the hub still needs it, so the list notes that it is missing.
+	// MayVanish leaves the file out if it no longer exists, as an upload that its owner has deleted.
 	MayVanish bool
+	// IsNeeded says that nobody should have deleted such a file, so the list notes that it is missing.
+	IsNeeded bool
 }
 
 // FromStore returns the source for a file of a store.

@@ -93,7 +93,7 @@ func (w *writer) run(ctx context.Context) error {
 		hasVanished := s.MayVanish && errors.Is(err, errVanished)
 
 		switch {
-		case hasVanished && s.Check == nil: // its owner has deleted it
+		case hasVanished && !s.IsNeeded: // its owner has deleted it
 		case hasVanished || (errors.Is(err, errBadSector) && IsDispensable(s.Name)):
 			b.Missing = append(b.Missing, s.Name)
 		case err != nil:

@@ -43,7 +43,7 @@ func (r *Result) damageOfHub() Damage {
 	case strings.HasPrefix(r.DamagedFile, "history/"):
 		d.Remedy = fmt.Sprintf("run '%s', and make a new backup", shellword.Gemello("history", "restore"))
 	default:
-		d.Remedy = "delete what the disk cannot read, and make a new backup"
+		d.Remedy = "replace or delete the damaged file, and make a new backup"
 	}
 	return d
 }
