@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/pubsub/rules"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/shellword"
 )
 
 // decodeRules returns the rules, ordered by subject.
@@ -98,7 +99,7 @@ func (k *Keeper) findSubject(ctx context.Context, s rules.Subject) (rules.Client
 		return client, fmt.Errorf("%w: %s; create it first with 'gemello mqtt logins set'", device.ErrNoObject, err.Error())
 	}
 	if errors.Is(err, ingest.ErrUnauthorized) {
-		return client, fmt.Errorf("%w: %s; create it first with 'gemello %s create'", device.ErrNoObject, err.Error(), who.Kind)
+		return client, fmt.Errorf("%w: %s; create it first with '%s'", device.ErrNoObject, err.Error(), shellword.Gemello(who.Kind.String(), "create"))
 	}
 	return client, err
 }
