@@ -27,7 +27,8 @@ const (
 	readingsQuery = `gemello sql --from 7d --format csv "SELECT kwh FROM devices ORDER BY kwh"`
 	tableQuery    = `gemello sql --from 7d --format csv "SELECT kwh FROM daily ORDER BY kwh"`
 	keyCommand    = "gemello connection-string --device meter --key-only"
-	allKWh        = "kwh 1 20 300"
+	allKWh        = header + "1 20 300"
+	header        = "\ufeffkwh "
 )
 
 var (
@@ -243,6 +244,9 @@ func (o *owner) follow(said string) bool {
 
 		_, said := o.shell(line)
 		o.t.Logf("%s\n%s", line, said)
+		if withoutFlag, isDryRun := strings.CutSuffix(line, " --dry-run"); isDryRun {
+			said += withoutFlag
+		}
 		if hasMore := o.follow(said); isOfLog && !hasMore {
 			// A repair deletes the damaged records, so only the backup has all values.
 			o.restore("--at 1")
@@ -313,7 +317,7 @@ func (o *owner) checkOtherDays() {
 	lost.must("gemello history restore --give-up")
 
 	_, got, complaints := lost.run(readingsQuery)
-	if !slices.Contains([]string{"kwh 1 20", "kwh 1 300", "kwh 20 300"}, got) || !strings.Contains(complaints, "warning") {
+	if !slices.Contains([]string{header + "1 20", header + "1 300", header + "20 300"}, got) || !strings.Contains(complaints, "warning") {
 		o.t.Errorf("without one day, the readings are %q, with the warnings %q", got, complaints)
 	}
 }

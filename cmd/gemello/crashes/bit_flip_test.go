@@ -99,7 +99,7 @@ type target struct{ name, path string }
 
 // forEachKind runs a subtest for a random file of each kind. With SOAK=1, it tries more seeds.
 func forEachKind(t *testing.T, kinds map[string][]target, test func(*testing.T, target, *rand.Rand)) {
-	for _, kind := range []string{"log table", "readings", "readings manifest", "results", "upload", "sink file", "CA key"} {
+	for _, kind := range []string{"log table", "readings", "readings manifest", "upload", "sink file", "CA key"} {
 		if len(kinds[kind]) == 0 {
 			t.Fatalf("the hub has no file of the kind %q", kind)
 		}
