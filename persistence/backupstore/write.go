@@ -288,7 +288,7 @@ func (w *writer) open(ctx context.Context, s *Source) (destination.File, error) 
 // for the earlier ones. Different files still get different nonces.
 func seal(hubKey []byte, name string, secret []byte) ([]byte, error) {
 	nonce := hmac.New(sha256.New, hubKey)
-	fmt.Fprintf(nonce, "%s\x00%s\x00%s", "gemello backup nonce", name, secret)
+	fmt.Fprintf(nonce, "gemello backup nonce\x00%s\x00%s", name, secret)
 
 	sealer, err := credential.NewSealer(hubKey, bytes.NewReader(nonce.Sum(nil)))
 	if err != nil {

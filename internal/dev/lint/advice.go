@@ -22,8 +22,9 @@ var notAdvice = []string{
 // commandStart matches the start of a command. In "gemello %s, up %s", the verb is a version.
 var commandStart = regexp.MustCompile(`(?:^|[\s'"(])gemello (?:[a-z]|%s [a-z])`)
 
-// commandEnd matches the punctuation or the word with which a sentence goes on after a command.
-var commandEnd = regexp.MustCompile(`[;,)\n]|[^\s=]['"]|[.:] | (?:again|and|as|at|can|cannot|does|for|from|has|if|in|is|lists|of|on|or|reads|shows|that|then|to|was|with) `)
+// commandEnd matches the punctuation or the word with which a sentence goes on after a command. It also matches a zero
+// byte, which no command can contain, and which ends the label in the input of a hash.
+var commandEnd = regexp.MustCompile(`[;,)\n\x00]|[^\s=]['"]|[.:] | (?:again|and|as|at|can|cannot|does|for|from|has|if|in|is|lists|of|on|or|reads|shows|that|then|to|was|with) `)
 
 // Advice checks that no command in a text gets a part from a format verb or a concatenation.
 func Advice(t *Tree) []string {

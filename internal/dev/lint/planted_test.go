@@ -128,6 +128,7 @@ func TestEachRuleCatchesAPlantedFault(t *testing.T) {
 		{"command in a sum", Advice, returning(`"run gemello " + "sink show " + name + " now"`), "joined as text"},
 		{"command in a call in a sum", Advice, returning(`"a" + f("run gemello sink show %s", name)`), "joined as text"},
 		{"verb after a command", Advice, returning(`f("run gemello status to see %s; 'gemello sql' has %s, gemello device list%.0w", a, b, c)`), ""},
+		{"label of a hash", Advice, returning(`f("gemello backup nonce\x00%s", name)`), ""},
 		{"version", Advice, returning(`f("gemello %s, up %s", a, b)`), ""},
 
 		{"init function", State, map[string]string{"a/a.go": "package a\nfunc init() {}"}, "init function"},
