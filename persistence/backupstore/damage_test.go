@@ -86,8 +86,9 @@ func numbers(t *testing.T, l Location) (list []int64) {
 }
 
 func TestOnlyADispensableFileCostsOnlyItself(t *testing.T) {
-	files := map[string]string{dayFile: "1", "files/up/a": "2", "archive/s/b.csv": "3", logFile: "4", "history/devices/m.json": "5", "pki/ca.key": "6"}
-	for name, isDispensable := range map[string]bool{dayFile: true, "files/up/a": true, "archive/s/b.csv": true, logFile: false, "history/devices/m.json": false, "pki/ca.key": false} {
+	const manifest = "history/devices/_manifests/1.json"
+	files := map[string]string{dayFile: "1", "files/up/a": "2", "archive/s/b.csv": "3", logFile: "4", manifest: "5", "pki/ca.key": "6"}
+	for name, isDispensable := range map[string]bool{dayFile: true, "files/up/a": true, "archive/s/b.csv": true, logFile: false, manifest: true, "pki/ca.key": false} {
 		l := newLocation(t)
 		write(t, l, options(files))
 		decay(t, l.Files.Locate(objectOf(t, l, 1, name)))

@@ -2,6 +2,7 @@ package backupstore
 
 import (
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 )
@@ -37,9 +38,15 @@ func (f *File) fault() Fault {
 	return Fault{File: f.Name, OfHub: true, Err: fmt.Errorf("%w: its file %s was already damaged on the hub (%s)", ErrDamaged, f.Name, f.Damage)}
 }
 
-// IsDispensable reports whether a hub works without a file of its data directory. That is true for a file with rows
-// of the history, an upload, and the file of a sink.
+// IsDispensable reports whether a hub works without a file of its data directory. That is true for the rows and the
+// manifests of the history, an upload, and the file of a sink.
 func IsDispensable(name string) bool {
 	top, _, _ := strings.Cut(name, "/")
-	return top == "files" || top == "archive" || (top == "history" && strings.HasSuffix(name, ".parquet"))
+	hasRows := top == "history" && strings.HasSuffix(name, ".parquet")
+	return top == "files" || top == "archive" || hasRows || IsManifest(name)
+}
+
+// IsManifest reports whether a file of the data directory lists the files of a history.
+func IsManifest(name string) bool {
+	return strings.HasPrefix(name, "history/") && path.Base(path.Dir(name)) == "_manifests"
 }

@@ -189,6 +189,9 @@ func (r *exactRestore) fill(ctx context.Context, target *RestoreTarget) (err err
 	if err := r.writeKey(); err != nil {
 		return err
 	}
+	if err := r.markLostManifests(); err != nil {
+		return err
+	}
 	if err := r.markChosenHistory(); err != nil {
 		return err
 	}
@@ -230,6 +233,20 @@ func (r *exactRestore) writeKey() error {
 	return errors.Join(
 		wholefile.Write(filepath.Join(r.dir, datadir.HubKeyFile), r.replacement.key, 0o600),
 		wholefile.Write(filepath.Join(r.dir, datadir.HubIDFile), []byte(r.backup.HubID+"\n"), 0o600))
+}
+
+// markLostManifests leaves an empty file for each manifest that the backup has lost, which the node finds damaged.
+// Without any manifest, the node could take the history for a new one, and answer queries without a warning.
+func (r *exactRestore) markLostManifests() error {
+	for _, name := range r.lostFiles() {
+		if !backupstore.IsManifest(name) {
+			continue
+		}
+		if err := wholefile.Write(filepath.Join(r.dir, filepath.FromSlash(name)), nil, 0o600); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // markChosenHistory tells the node that --at asks for the history of this backup, even if a newer one has survived.
@@ -276,7 +293,7 @@ func (r *exactRestore) print(location string) error {
 		}{location, b.Summary(), r.restored.UTC(), r.work, r.dryRun, r.rehearse, r.lostFiles(), r.replacement.secrets()})
 	}
 
-	text := fmt.Sprintf("%s: %s\n", location, describe(b.Summary())) + r.damageText()
+	text := fmt.Sprintf("%s: %s\n", location, describe(b.Summary())) + r.damageText(location)
 	if r.dryRun {
 		text += "dry run: the backup can be restored; nothing was written\n"
 	} else {
@@ -294,12 +311,18 @@ func (r *exactRestore) lostFiles() (names []string) {
 }
 
 // damageText names the files that the restored hub lacks, or that are damaged there.
-func (r *exactRestore) damageText() string {
+func (r *exactRestore) damageText(location string) string {
 	var lines []string
 	for _, fault := range r.omitted {
 		lines = append(lines, fault.Err.Error()+"; the restore leaves that file out")
 	}
-	if slices.ContainsFunc(r.lostFiles(), func(name string) bool { return strings.HasPrefix(name, datadir.HistoryDir+"/") }) {
+
+	isOfHistory := func(name string) bool { return strings.HasPrefix(name, datadir.HistoryDir+"/") }
+	switch lost := r.lostFiles(); {
+	case slices.ContainsFunc(lost, backupstore.IsManifest):
+		lines = append(lines, fmt.Sprintf("a history cannot be read without its manifest; to take that history from another backup, start the hub and run %s",
+			shellword.Gemello("history", "restore").Operands(location)))
+	case slices.ContainsFunc(lost, isOfHistory):
 		lines = append(lines, "unless history.location still has those files, queries name the time that they lack; gemello problems says what to do")
 	}
 
