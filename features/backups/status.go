@@ -165,9 +165,10 @@ func (s *service) damageComponents() (list []api.Component) {
 	}
 
 	// A backup to another location tells the present state of the hub, but nothing about backup.location.
-	found := last.Damage()
+	logDir := s.p.Data.Join(datadir.LogDir)
+	found := last.Damage(logDir)
 	if atLocation != nil && s.isConfigured(atLocation.Location) && len(last.DamagedBackups) == 0 {
-		found = append(found, slices.DeleteFunc(atLocation.Damage(), func(d backupapi.Damage) bool { return d.OfHub })...)
+		found = append(found, slices.DeleteFunc(atLocation.Damage(logDir), func(d backupapi.Damage) bool { return d.OfHub })...)
 	}
 
 	for _, d := range found {

@@ -56,7 +56,7 @@ func takeExact(ctx context.Context, f *cli.AdminFlags, c *cli.AdminClient, r bac
 	if made.Warning != "" {
 		text += warningLines([]string{made.Warning})
 	}
-	for _, d := range made.Damage() {
+	for _, d := range made.Damage("") {
 		text += warningLines([]string{d.Detail + "; " + d.Impact + "; " + d.Remedy})
 	}
 	_, err := io.WriteString(f.App.Stdout, text)

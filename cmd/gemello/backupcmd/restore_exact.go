@@ -1,6 +1,7 @@
 package backupcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -328,10 +329,15 @@ func (r *exactRestore) damageText(location string) string {
 
 	for _, fault := range r.backup.Faults() {
 		if !backupstore.IsDispensable(fault.File) {
-			lines = append(lines, fmt.Sprintf("%v; before you start the hub, run %s", fault.Err, shellword.Gemello("log", "repair", "--data", r.dir)))
+			lines = append(lines, fmt.Sprintf("%v; before you start the hub, run %s", fault.Err, r.repairCommand()))
 		}
 	}
 	return warningLines(lines)
+}
+
+// repairCommand returns the command that repairs the restored log. A dry run may have no directory.
+func (r *exactRestore) repairCommand() shellword.Command {
+	return shellword.Gemello("log", "repair", "--data", filepath.Join(cmp.Or(r.dir, "DIR"), datadir.LogDir))
 }
 
 // outcome says what the restored hub lacks, and how to start it.

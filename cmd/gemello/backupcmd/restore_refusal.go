@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/persistence/backupstore"
 )
 
@@ -27,8 +26,7 @@ func (r *exactRestore) explainRefusal(ctx context.Context, all []backupstore.Sum
 	case errors.Is(reason, errOtherKey):
 		advice = "if that key is lost, use --without-key instead of --key-file"
 	case r.isSalvageable(ctx):
-		advice = fmt.Sprintf("no backup has an intact log; to try this one as it is, add --at %d, and then run %s",
-			chosen.Number, shellword.Gemello("log", "repair", "--data", r.dir))
+		advice = fmt.Sprintf("no backup has an intact log; to try this one as it is, add --at %d, and then run %s", chosen.Number, r.repairCommand())
 	default:
 		advice = "no other backup at this location can be restored"
 	}

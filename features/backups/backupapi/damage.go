@@ -20,10 +20,11 @@ type Damage struct {
 	Cause, Detail, Impact, Remedy string
 }
 
-// Damage returns what the backup has found on the hub and at its location.
-func (r *Result) Damage() (list []Damage) {
+// Damage returns what the backup has found on the hub and at its location. logDir is the directory of the node's log.
+// It is empty for a client, which then refers to the node's own advice.
+func (r *Result) Damage(logDir string) (list []Damage) {
 	if r.DamagedFiles > 0 {
-		list = append(list, r.damageOfHub())
+		list = append(list, r.damageOfHub(logDir))
 	}
 	if len(r.DamagedBackups) > 0 {
 		list = append(list, r.damageOfLocation())
@@ -31,7 +32,7 @@ func (r *Result) Damage() (list []Damage) {
 	return list
 }
 
-func (r *Result) damageOfHub() Damage {
+func (r *Result) damageOfHub(logDir string) Damage {
 	d := Damage{OfHub: true, Cause: fmt.Sprintf("backup %d has found %s on the hub", r.Number, plural.Count(r.DamagedFiles, "damaged or missing file"))}
 	d.Detail = fmt.Sprintf("%s; one is %s", d.Cause, r.DamagedFile)
 	d.Impact = "a restore of this backup lacks what is damaged"
@@ -39,7 +40,10 @@ func (r *Result) damageOfHub() Damage {
 	switch {
 	case !backupstore.IsDispensable(r.DamagedFile):
 		d.Impact = "this backup cannot be restored, so the last one that can is kept"
-		d.Remedy = fmt.Sprintf("stop the node, run '%s', and make a new backup", shellword.Gemello("log", "repair"))
+		d.Remedy = "'gemello problems' says how to repair the log"
+		if logDir != "" {
+			d.Remedy = fmt.Sprintf("stop the node, run '%s', and make a new backup", shellword.Gemello("log", "repair", "--data", logDir))
+		}
 	case strings.HasPrefix(r.DamagedFile, "history/"):
 		d.Remedy = fmt.Sprintf("run '%s', and make a new backup", shellword.Gemello("history", "restore"))
 	default:
