@@ -4,6 +4,7 @@
 //	exports.go      how other features take files from backups
 //	moment.go       which files make up the hub at one moment
 //	folders.go      how the files of a folder are listed
+//	checks.go       which checksums those files have
 //	take.go         one backup, from the location's checks to the list of files
 //	schedule.go     when the next backup is due
 //	status.go       the age of the last good backup, problems and metrics

@@ -3,7 +3,6 @@ package backups
 import (
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path"
@@ -23,8 +22,8 @@ type folder struct {
 	skips             func(name string) bool
 	secret, mayVanish bool
 	withTopFolders    bool // even if they are empty, as a container can be
-	// check is [backupstore.Source.Check] for each file, by its name within dir. It may be nil.
-	check func(name string, content io.ReaderAt, size int64) error
+	// checkOf returns the check for a file, by its name within dir. Both checkOf and its result may be nil.
+	checkOf func(name string) backupstore.Check
 }
 
 func (f *folder) isSkipped(name string) bool {
@@ -66,8 +65,8 @@ func (m *moment) addFolder(f folder) error {
 
 		file := backupstore.FromStore(path.Join(f.as, name), store, destination.Info{Name: name, Size: info.Size(), Modified: info.ModTime()})
 		file.Secret, file.MayVanish = f.secret, f.mayVanish
-		if f.check != nil {
-			file.Check = func(content io.ReaderAt, size int64) error { return f.check(name, content, size) }
+		if f.checkOf != nil {
+			file.Check = f.checkOf(name)
 		}
 		m.files = append(m.files, file)
 		return nil

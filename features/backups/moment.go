@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"path"
 	"slices"
 	"strings"
@@ -12,8 +11,6 @@ import (
 
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/persistence/backupstore"
-	"github.com/gemello/gemello/persistence/logserver"
-	"github.com/gemello/gemello/sinks/encode"
 )
 
 const (
@@ -97,7 +94,7 @@ func (s *service) captureCommitted(ctx context.Context, m *moment) error {
 			s.p.Logger.Warn("cannot remove the checkpoint of a backup, which takes disk space until the next backup or start", "err", err)
 		}
 	})
-	if err := m.addFolder(folder{dir: dir, as: datadir.LogDir, check: logserver.CheckFile}); err != nil {
+	if err := m.addFolder(folder{dir: dir, as: datadir.LogDir, checkOf: checkOfLogFile}); err != nil {
 		return err
 	}
 
@@ -107,15 +104,7 @@ func (s *service) captureCommitted(ctx context.Context, m *moment) error {
 		return nil
 	}
 	isTemporary := func(name string) bool { return strings.HasPrefix(path.Base(name), ".") }
-	return m.addFolder(folder{dir: archive, as: datadir.ArchiveDir, skips: isTemporary, mayVanish: true, check: checkSinkFile})
-}
-
-// checkSinkFile compares the file of a sink with its checksums, which only Parquet has.
-func checkSinkFile(name string, content io.ReaderAt, size int64) error {
-	if path.Ext(name) != ".parquet" {
-		return nil
-	}
-	return encode.CheckParquet(content, size)
+	return m.addFolder(folder{dir: archive, as: datadir.ArchiveDir, skips: isTemporary, mayVanish: true, checkOf: checkOfSinkFile})
 }
 
 // captureUploads adds uploads, update images and the checkpoints of Event Hubs consumers.
@@ -124,7 +113,8 @@ func (s *service) captureUploads(m *moment) error {
 
 	// The other hidden folders have unfinished uploads, leases and locks, whose owners are gone after a restore.
 	isPassing := func(name string) bool { return path.Dir(name) == ".gemello" && path.Base(name) != "blobs" }
-	return m.addFolder(folder{dir: dir, as: datadir.FilesDir, skips: isPassing, withTopFolders: true, mayVanish: true})
+	checkOf := checksOfUploads(s.p.Actors.SharedSettings())
+	return m.addFolder(folder{dir: dir, as: datadir.FilesDir, skips: isPassing, withTopFolders: true, mayVanish: true, checkOf: checkOf})
 }
 
 // captureNodeFiles adds the small files that say which hub and node this is.

@@ -133,6 +133,38 @@ func TestAListNotesWhatWasDamagedOrMissingOnTheHub(t *testing.T) {
 	}
 }
 
+func TestAFileThatAnEarlierReleaseHasCopiedIsCheckedOnce(t *testing.T) {
+	l, checks := newLocation(t), 0
+	countCheck := func(io.ReaderAt, int64) error {
+		checks++
+		return nil
+	}
+
+	for number := range 3 {
+		o := options(map[string]string{dayFile: "BAD", logFile: "log"})
+		day, log := &o.Sources[0], &o.Sources[1]
+		day.Modified, log.Modified = noon.Add(-time.Hour), noon.Add(-time.Hour)
+		if number > 0 {
+			day.Check, log.Check = checkText, countCheck
+		}
+		write(t, l, o)
+	}
+	if checks != 1 {
+		t.Errorf("the intact file was checked %d times", checks)
+	}
+
+	all, err := l.List(t.Context())
+	must(t, err)
+	reader := &Reader{Location: l, Progress: io.Discard}
+	for _, s := range slices.Backward(all) {
+		b, err := reader.Load(t.Context(), s)
+		must(t, err)
+		if faults, err := reader.Verify(t.Context(), b); len(faults) != 1 || faults[0].File != dayFile {
+			t.Errorf("in backup %d, verify has found %v, %v", s.Number, faults, err)
+		}
+	}
+}
+
 func TestVerifyNamesEachFileOfADamagedObject(t *testing.T) {
 	l := newLocation(t)
 	write(t, l, options(map[string]string{"archive/a.csv": "same", "archive/b.csv": "same"}))
@@ -212,6 +244,24 @@ func TestThinningKeepsTheLastGoodCopy(t *testing.T) {
 		if got := numbers(t, l); !slices.Equal(got, []int64{5, 6, 7}) {
 			t.Errorf("%s: after the cure, the backups %v stay", name, got)
 		}
+	}
+}
+
+func TestThinningDoesNotTakeAnUncheckedCopyOfADamagedFileForGood(t *testing.T) {
+	var catalog Catalog
+	l := newLocation(t)
+	write(t, l, checked(0, map[string]string{logFile: "log"}))
+
+	damaged := map[string]string{"log/2.sst": "BAD"}
+	unchecked := checked(2, damaged)
+	unchecked.Sources[0].Check = nil
+	write(t, l, unchecked)
+
+	for _, hours := range []int{4, 6, 8} {
+		tidy(t, &catalog, l, write(t, l, checked(hours, damaged)))
+	}
+	if got := numbers(t, l); !slices.Equal(got, []int64{1, 3, 4, 5}) {
+		t.Errorf("the backups %v stay", got)
 	}
 }
 

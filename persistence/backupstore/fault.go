@@ -38,6 +38,29 @@ func (f *File) fault() Fault {
 	return Fault{File: f.Name, OfHub: true, Err: fmt.Errorf("%w: its file %s was already damaged on the hub (%s)", ErrDamaged, f.Name, f.Damage)}
 }
 
+// knownDamage carries [File.Damage] to the backups of earlier releases, which have copied the same content without
+// checking it. The zero value is ready for use.
+type knownDamage struct{ byContent map[fileContent]string }
+
+type fileContent struct{ identity, sum string }
+
+// share notes the damage that a backup has found, and adds the known damage to the files that it has not checked.
+func (k *knownDamage) share(b *Backup) {
+	if k.byContent == nil {
+		k.byContent = map[fileContent]string{}
+	}
+
+	for i := range b.Files {
+		f := &b.Files[i]
+		content := fileContent{identity(f.Name), f.Sum}
+		if f.Damage != "" {
+			k.byContent[content] = f.Damage
+		} else if !f.Checked {
+			f.Damage = k.byContent[content]
+		}
+	}
+}
+
 // IsDispensable reports whether a hub works without a file of its data directory. That is true for the rows and the
 // manifests of the history, an upload, and the file of a sink.
 func IsDispensable(name string) bool {

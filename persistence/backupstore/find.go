@@ -79,9 +79,9 @@ func (f *Finder) Names(folder string) (names []string) {
 }
 
 // Copy writes the newest intact copy of a file of the data directory, and returns the number of its backup. A copy is
-// intact if it matches its list and passes check, which is like [Source.Check]. If no copy is, Copy writes nothing, and
-// the error wraps [ErrNoCopy]. After any other error, the caller must discard what w has got.
-func (f *Finder) Copy(ctx context.Context, name string, check func(io.ReaderAt, int64) error, w io.Writer) (backup int64, err error) {
+// intact if it matches its list and passes check. If no copy is, Copy writes nothing, and the error wraps [ErrNoCopy].
+// After any other error, the caller must discard what w has got.
+func (f *Finder) Copy(ctx context.Context, name string, check Check, w io.Writer) (backup int64, err error) {
 	for _, c := range f.copies[name] {
 		switch err := f.examine(ctx, &c.File, check); {
 		case errors.Is(err, ErrDamaged):
@@ -96,7 +96,7 @@ func (f *Finder) Copy(ctx context.Context, name string, check func(io.ReaderAt, 
 
 // examine returns an error that wraps [ErrDamaged] unless the object of a file is intact. The list alone cannot tell,
 // because earlier releases have copied files without checking them.
-func (f *Finder) examine(ctx context.Context, file *File, check func(io.ReaderAt, int64) error) error {
+func (f *Finder) examine(ctx context.Context, file *File, check Check) error {
 	if err := f.reader.read(ctx, file, io.Discard); err != nil {
 		return err
 	}

@@ -62,6 +62,8 @@ type File struct {
 	Size   int64  `json:"size"`
 	Sum    string `json:"sha256"`
 	Sealed bool   `json:"sealed,omitempty"`
+	// Checked says that the file was compared with its own checksums. Earlier releases have checked no file.
+	Checked bool `json:"checked,omitempty"`
 	// Damage says why the file did not pass its own checksums on the hub. The object has the file as it was.
 	Damage string `json:"damage,omitempty"`
 }

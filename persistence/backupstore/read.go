@@ -32,6 +32,17 @@ type Reader struct {
 	buffer   []byte
 	stored   objectSet
 	verified map[string]Fault // by checksum; an intact object has no error
+	damage   knownDamage
+}
+
+// Load is like [Location.Load], but adds the damage that the backups loaded before have found in the same files. So a
+// caller should load the newest backup first.
+func (r *Reader) Load(ctx context.Context, s Summary) (*Backup, error) {
+	b, err := r.Location.Load(ctx, s)
+	if err == nil {
+		r.damage.share(b)
+	}
+	return b, err
 }
 
 // open opens the newest copy of an object, and returns where that is.

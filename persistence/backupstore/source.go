@@ -13,6 +13,9 @@ import (
 	"github.com/gemello/gemello/persistence/destination"
 )
 
+// Check compares the content of a file with the checksums that the file has itself, or that the hub has stored for it.
+type Check func(content io.ReaderAt, size int64) error
+
 // Source is a file that goes into a backup.
 type Source struct {
 	Name string // in the restored data directory, with slashes; that of a folder ends with one
@@ -21,8 +24,8 @@ type Source struct {
 	Modified time.Time
 	// Open returns the content, which must not change while the file is open.
 	Open func(context.Context) (destination.File, error)
-	// Check compares the content, which has the given size, with the checksums that the file has itself. It may be nil.
-	Check func(io.ReaderAt, int64) error
+	// Check is nil if the file has no checksums.
+	Check Check
 
 	// Secret files are sealed. They must be small.
 	Secret bool
@@ -93,7 +96,7 @@ func (f *watchedFile) hasBadSector() bool {
 
 // findDamage returns what a check, which may be nil, finds wrong with the file. A read that fails is no sign of damage,
 // and is returned as err.
-func (f *watchedFile) findDamage(check func(io.ReaderAt, int64) error) (damage, err error) {
+func (f *watchedFile) findDamage(check Check) (damage, err error) {
 	if check == nil {
 		return nil, nil
 	}

@@ -98,6 +98,7 @@ func (c *Catalog) lastGoodCopies(ctx context.Context, all []Summary) (map[int64]
 
 	precious := map[int64]bool{}
 	var lacking map[string]bool
+	var damage knownDamage
 	hasRestorable := false
 	for _, s := range slices.Backward(all) {
 		b, err := c.load(ctx, s)
@@ -107,6 +108,7 @@ func (c *Catalog) lastGoodCopies(ctx context.Context, all []Summary) (map[int64]
 		if b == nil {
 			continue
 		}
+		damage.share(b)
 
 		if lacking == nil {
 			lacking = map[string]bool{}

@@ -204,8 +204,10 @@ func (w *writer) leastToAdd() (total int64) {
 
 // store makes sure that the location has the object for a source.
 func (w *writer) store(ctx context.Context, s *Source) (File, error) {
-	if f, ok := w.unchanged(s); ok && w.has(&f) {
-		return f, nil
+	known, isUnchanged := w.unchanged(s)
+	needsCheck := s.Check != nil && !known.Checked
+	if isUnchanged && !needsCheck && w.has(&known) {
+		return known, nil
 	}
 
 	content, err := watch(ctx, func(ctx context.Context) (destination.File, error) { return w.open(ctx, s) })
@@ -214,7 +216,7 @@ func (w *writer) store(ctx context.Context, s *Source) (File, error) {
 	}
 	defer content.Close()
 
-	f := File{Name: s.Name, Size: content.Size(), Sealed: s.Secret}
+	f := File{Name: s.Name, Size: content.Size(), Sealed: s.Secret, Checked: s.Check != nil}
 	if !s.Modified.IsZero() {
 		f.Modified = s.Modified.UnixNano()
 	}

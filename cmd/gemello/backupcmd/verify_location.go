@@ -40,7 +40,7 @@ func verifyLocation(ctx context.Context, a *cli.App, bucket *bucketFlags, name s
 	fitsSome := key != nil && slices.ContainsFunc(all, func(s backupstore.Summary) bool { return s.HasKey(key) })
 
 	var results []verifiedBackup
-	for _, s := range all {
+	for _, s := range slices.Backward(all) { // a later backup may have found damage in the files of an earlier one
 		hasOtherKey := fitsSome && s.Problem == "" && !s.HasKey(key)
 		result, err := verifyBackup(ctx, reader, verifiedBackup{Summary: s, OtherKey: hasOtherKey}, key)
 		if errors.Is(err, fs.ErrNotExist) { // the hub has removed the backup meanwhile
@@ -51,6 +51,7 @@ func verifyLocation(ctx context.Context, a *cli.App, bucket *bucketFlags, name s
 		}
 		results = append(results, result)
 	}
+	slices.Reverse(results)
 
 	if asJSON {
 		err = (&cli.AdminFlags{App: a}).PrintJSON(map[string]any{"backups": results})
