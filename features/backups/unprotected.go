@@ -9,15 +9,15 @@ import (
 )
 
 const (
-	// trialTime is how much data a hub may have before it should have a backup.
-	trialTime = 24 * time.Hour
+	// unprotectedAge is how old the data of a hub may be before it should have a backup.
+	unprotectedAge = 24 * time.Hour
 	// ageTimeout bounds the search for old data, which the status waits for.
 	ageTimeout = 2 * time.Second
 )
 
 // isUnprotected reports whether a node with the only copy of more than a day of data has no backup.
 func (s *service) isUnprotected(ctx context.Context, st *backupapi.Status) bool {
-	since := s.p.Clock.Now().Add(-trialTime)
+	since := s.p.Clock.Now().Add(-unprotectedAge)
 
 	switch {
 	case st.Off != "" || s.Demo || st.Last != nil:

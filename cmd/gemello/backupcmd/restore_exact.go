@@ -154,12 +154,17 @@ func (r *exactRestore) run(ctx context.Context, all []backupstore.Summary, chose
 	return nil
 }
 
+// keyFor returns the hub key with which a backup would be restored, or nil.
+func (r *exactRestore) keyFor(b *backupstore.Backup) []byte {
+	if r.givenKey != nil {
+		return r.givenKey
+	}
+	return b.HubKey
+}
+
 // findKey finds the hub key, and checks the backup with it.
 func (r *exactRestore) findKey() error {
-	r.key = r.givenKey
-	if r.key == nil {
-		r.key = r.backup.HubKey
-	}
+	r.key = r.keyFor(r.backup)
 
 	switch {
 	case r.key == nil && r.withoutKey:

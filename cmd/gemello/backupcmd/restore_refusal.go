@@ -42,31 +42,44 @@ func (r *exactRestore) findRestorable(ctx context.Context, all []backupstore.Sum
 	r.reader.Salvages = false
 
 	for _, s := range append(others, all[at+1:]...) {
-		key, isUsable := r.givenKey, r.givenKey == nil || s.HasKey(r.givenKey)
-		if s.Problem != "" || !isUsable {
+		isListUnreadable := s.Problem != ""
+		hasOtherKey := r.givenKey != nil && !s.HasKey(r.givenKey)
+		if isListUnreadable || hasOtherKey {
 			continue
 		}
 
-		b, err := r.reader.Load(ctx, s)
-		if err == nil && key == nil {
-			key = b.HubKey
-		}
-		if err == nil && key != nil {
-			err = b.CheckKey(key)
-		}
-		if err == nil {
-			_, err = r.reader.Rehearse(ctx, b, key)
-		}
-		if !backupstore.IsUnreadable(err) {
+		if b, err := r.loadRestorable(ctx, s); !backupstore.IsUnreadable(err) {
 			return b, err
 		}
 	}
 	return nil, nil
 }
 
+// loadRestorable returns a backup, and an error if a restore of that backup would fail.
+func (r *exactRestore) loadRestorable(ctx context.Context, s backupstore.Summary) (*backupstore.Backup, error) {
+	b, err := r.reader.Load(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+
+	key := r.keyFor(b)
+	if key != nil {
+		if err := b.CheckKey(key); err != nil {
+			return nil, err
+		}
+	}
+
+	_, err = r.reader.Rehearse(ctx, b, key)
+	return b, err
+}
+
 // isSalvageable reports whether all that stops the chosen backup is damage that the hub's log already had.
 func (r *exactRestore) isSalvageable(ctx context.Context) bool {
-	if r.backup == nil || r.backup.HasSoundLog() || (r.key != nil && r.backup.CheckKey(r.key) != nil) {
+	if r.backup == nil { // its list cannot be read
+		return false
+	}
+	hasBadSignature := r.key != nil && r.backup.CheckKey(r.key) != nil
+	if r.backup.HasSoundLog() || hasBadSignature {
 		return false
 	}
 
