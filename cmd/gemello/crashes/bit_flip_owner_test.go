@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/cmd/gemello/cmdtest"
 	"github.com/gemello/gemello/hub/child"
 	"github.com/gemello/gemello/internal/dev/testbuild"
+	"github.com/gemello/gemello/persistence/backupstore"
 )
 
 // cpuSeconds limits each command, so that a loop without an end fails the test.
@@ -284,14 +285,14 @@ func (o *owner) restore(flags string) {
 }
 
 // checkRestoreAround restores a backup in which one file is damaged. A file of the history, an upload or a sink's file
-// may cost only itself. Any other file must be intact, or nothing is restored.
+// must cost only itself. Any other file must be intact, or nothing is restored.
 func (o *owner) checkRestoreAround(file string) {
 	o.t.Helper()
 	ok, said := o.shell("gemello restore backups --data around --key-file hub.key")
 
-	isDispensable := slices.Contains([]string{"readings", "results", "upload", "upload properties", "sink file"}, kindOf(file))
+	isWorkedAround := ok && strings.Contains(said, file)
 	switch _, err := os.Stat(o.path("around")); {
-	case isDispensable && (!ok || !strings.Contains(said, file)):
+	case backupstore.IsDispensable(file) && !isWorkedAround:
 		o.t.Fatalf("the restore does not go around the file and name it:\n%s", said)
 	case !ok && err == nil:
 		o.t.Fatalf("the refused restore has left a directory:\n%s", said)

@@ -22,30 +22,33 @@ import (
 
 // fileKinds divides the files of a data directory. The first pattern that matches gives the kind, and any other file is
 // a kind by itself, so a new kind of file is tested without a change here.
-var fileKinds = []struct{ name, pattern string }{
-	{name: "log table", pattern: `^log/.*\.sst$`},
-	{name: "log blob", pattern: `^log/.*\.blob$`},
-	{name: "log write-ahead file", pattern: `^log/.*\.log$`},
-	{name: "log manifest", pattern: `^log/.*MANIFEST`},
-	{name: "log options", pattern: `^log/.*OPTIONS`},
-	{name: "store table", pattern: `^cores/.*\.(sst|blob)$`},
-	{name: "store write-ahead file", pattern: `^cores/.*\.log$`},
-	{name: "store manifest", pattern: `^cores/.*MANIFEST`},
-	{name: "store options", pattern: `^cores/.*OPTIONS`},
-	{name: "readings", pattern: `^history/devices/.*\.parquet$`},
-	{name: "readings manifest", pattern: `^history/devices/_manifests/`},
-	{name: "results", pattern: `^history/topics/.*\.parquet$`},
-	{name: "results manifest", pattern: `^history/topics/.*/_manifests/`},
-	{name: "upload properties", pattern: `^files/\.gemello/`},
-	{name: "upload", pattern: `^files/`},
-	{name: "sink file", pattern: `^archive/`},
-	{name: "CA key", pattern: `^pki/ca.*\.key$`},
-	{name: "server certificate or key", pattern: `^pki/server`},
+var fileKinds = []struct {
+	name    string
+	pattern *regexp.Regexp
+}{
+	{"log table", regexp.MustCompile(`^log/.*\.sst$`)},
+	{"log blob", regexp.MustCompile(`^log/.*\.blob$`)},
+	{"log write-ahead file", regexp.MustCompile(`^log/.*\.log$`)},
+	{"log manifest", regexp.MustCompile(`^log/.*MANIFEST`)},
+	{"log options", regexp.MustCompile(`^log/.*OPTIONS`)},
+	{"store table", regexp.MustCompile(`^cores/.*\.(sst|blob)$`)},
+	{"store write-ahead file", regexp.MustCompile(`^cores/.*\.log$`)},
+	{"store manifest", regexp.MustCompile(`^cores/.*MANIFEST`)},
+	{"store options", regexp.MustCompile(`^cores/.*OPTIONS`)},
+	{"readings", regexp.MustCompile(`^history/devices/.*\.parquet$`)},
+	{"readings manifest", regexp.MustCompile(`^history/devices/_manifests/`)},
+	{"results", regexp.MustCompile(`^history/topics/.*\.parquet$`)},
+	{"results manifest", regexp.MustCompile(`^history/topics/.*/_manifests/`)},
+	{"upload properties", regexp.MustCompile(`^files/\.gemello/`)},
+	{"upload", regexp.MustCompile(`^files/`)},
+	{"sink file", regexp.MustCompile(`^archive/`)},
+	{"CA key", regexp.MustCompile(`^pki/ca.*\.key$`)},
+	{"server certificate or key", regexp.MustCompile(`^pki/server`)},
 }
 
 func kindOf(file string) string {
 	for _, kind := range fileKinds {
-		if regexp.MustCompile(kind.pattern).MatchString(file) {
+		if kind.pattern.MatchString(file) {
 			return kind.name
 		}
 	}
