@@ -33,7 +33,8 @@ import (
 // A move has four steps:
 //
 //  1. Export the old device's messages that are not voided.
-//  2. Import them into the new device. An import skips what it has added before, so a second run doubles nothing.
+//  2. Import them into the new device. An import skips what it has added before in the same series, so a second
+//     run doubles nothing, and equal readings from another move stay apart.
 //     Finished readings get an import of their own, because a driver would convert them a second time.
 //  3. Export the new device, and look for each message. The import's counts prove nothing, because an import
 //     also skips a copy that was voided since.
@@ -117,6 +118,11 @@ func (m *move) run(ctx context.Context) error {
 }
 
 func (m *move) attempt(ctx context.Context) (out moved, _ error) {
+	// The series comes first. If another run ends this move in between, there is then nothing left to export.
+	series, err := m.series(ctx)
+	if err != nil {
+		return out, err
+	}
 	originals, err := m.export(ctx, m.from, url.Values{"from": {"start"}, "markDecoded": {"true"}})
 	if err != nil || originals.messages == 0 {
 		return out, err
@@ -131,7 +137,7 @@ func (m *move) attempt(ctx context.Context) (out moved, _ error) {
 		return out, errors.New("the node is too old to move readings; upgrade it")
 	}
 
-	warnings, err := m.copy(ctx, originals)
+	warnings, err := m.copy(ctx, originals, series)
 	if err != nil {
 		return out, err
 	}
@@ -167,7 +173,7 @@ func (m *move) export(ctx context.Context, id string, query url.Values) (*export
 		return nil, fmt.Errorf("cannot export %s: %w", id, err)
 	}
 
-	e := &exported{raw: all.data[:0]}
+	e := &exported{raw: all.data[:0]} // the raw lines overwrite those that have been read, to save memory
 	for line := range bytes.Lines(all.data) {
 		var message struct {
 			Time                       time.Time
@@ -228,12 +234,7 @@ func (b *moveBuffer) Write(p []byte) (int, error) {
 }
 
 // copy imports the messages into the new device, and returns the warnings of the imports.
-func (m *move) copy(ctx context.Context, originals *exported) ([]string, error) {
-	series, err := m.lastMoveAway(ctx)
-	if err != nil {
-		return nil, err
-	}
-
+func (m *move) copy(ctx context.Context, originals *exported, series string) ([]string, error) {
 	first, err := m.importLines(ctx, originals.finished, false, series, 0)
 	if err != nil {
 		return nil, err
@@ -264,11 +265,23 @@ func (m *move) importLines(ctx context.Context, lines []byte, raw bool, series s
 	return result.Warnings, err
 }
 
-// lastMoveAway returns the ID of the void by which the new device has last given its readings away, or "". Readings that
-// move back need it as their series, because the import would skip them for their voided originals.
-func (m *move) lastMoveAway(ctx context.Context) (id string, _ error) {
+// series returns a text that is the same for each run of this move, and differs for any other move to the new device.
+func (m *move) series(ctx context.Context) (string, error) {
+	// Since its last move, the old device may have got readings that equal those which it gave away.
+	ofOld, err := m.lastMoveAway(ctx, m.from)
+	if err != nil {
+		return "", err
+	}
+
+	// The new device may have given the copies of an earlier run away, and the import would skip their voided rows.
+	ofNew, err := m.lastMoveAway(ctx, m.to)
+	return m.from + " " + ofOld + " " + ofNew + " ", err
+}
+
+// lastMoveAway returns the ID of the void by which a device has last given its readings away, or "".
+func (m *move) lastMoveAway(ctx context.Context, deviceID string) (id string, _ error) {
 	var list amend.List
-	err := m.client.Call(ctx, http.MethodGet, "/history/corrections", url.Values{"device": {m.to}}, nil, nil, &list)
+	err := m.client.Call(ctx, http.MethodGet, "/history/corrections", url.Values{"device": {deviceID}}, nil, nil, &list)
 	for _, c := range list.Corrections {
 		if strings.HasPrefix(c.Reason, movedTo) {
 			id = c.ID

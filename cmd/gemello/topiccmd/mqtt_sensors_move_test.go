@@ -174,6 +174,45 @@ func TestReadingsMoveBackAndForth(t *testing.T) {
 	}
 }
 
+func TestAMoveKeepsTheEqualReadingsOfDifferentDevices(t *testing.T) {
+	h := startSensorHistories(t)
+	for _, id := range []string{"a", "b", "c", "all"} {
+		h.Must(t, "device", "create", id)
+		h.add(id, 1)
+	}
+
+	h.Must(t, "mqtt", "sensors", "move", "a", "all")
+	h.Must(t, "mqtt", "sensors", "move", "b", "all")
+	h.want("all", "1 1 1")
+
+	// This reading takes the same way as an equal one before it.
+	h.Must(t, "mqtt", "sensors", "move", "c", "a")
+	h.Must(t, "mqtt", "sensors", "move", "a", "all")
+	h.want("all", "1 1 1 1")
+}
+
+func TestAMoveThatAnotherOvertakesDoublesNothing(t *testing.T) {
+	h := startSensorHistories(t)
+	h.Must(t, "device", "create", "new")
+	h.add("old", 1)
+
+	var overtaken atomic.Bool
+	h.moveThrough("old", "new", func(_ int32, w http.ResponseWriter, r *http.Request, forward http.Handler) {
+		isPastExport := r.Method == http.MethodPost
+		if !isPastExport || overtaken.Swap(true) {
+			forward.ServeHTTP(w, r)
+			return
+		}
+
+		response := httptest.NewRecorder()
+		forward.ServeHTTP(response, r)
+		h.Run(t, "", "mqtt", "sensors", "move", "old", "new")
+		_, _ = w.Write(response.Body.Bytes()) // the values below show the outcome
+	})
+	h.want("old", "")
+	h.want("new", "1")
+}
+
 func TestAMoveConvertsNoReadingTwice(t *testing.T) {
 	h := startSensorHistories(t)
 	const doubling = `{name: doubling, devices: "tags.model = 'x'", fields: {v: {type: number}}, drivers: [{select: {v: "v * 2"}}]}`
