@@ -1,6 +1,7 @@
 package mapping
 
 import (
+	"bytes"
 	"regexp"
 	"strings"
 
@@ -40,14 +41,18 @@ func (p *Pattern) IsForZigbee2MQTT() bool {
 	return base.kind == literal && strings.HasPrefix(base.text, "zigbee2mqtt") && name.inName
 }
 
-// zigbeeEndpoint matches the name under which Zigbee2MQTT repeats one channel of a light or a cover.
-var zigbeeEndpoint = regexp.MustCompile(`^(.+)/l\d+$`)
+// zigbeeChannel matches the names under which Zigbee2MQTT repeats one channel of a light or a cover. Not every name
+// below a sensor's is one, because the group "hall" and the lamp "hall/ceiling" are both sensors.
+var zigbeeChannel = regexp.MustCompile(`^(.+)/([lcs]?\d+|left|right|center|top|bottom|front|back|white|rgb|cct|led|relay|dimmer)$`)
 
 // NamesZigbeeSensor reports whether a message with a new name comes from a sensor. Zigbee2MQTT publishes a
 // sensor's state as a JSON object, and can repeat each member and each channel on a topic below the name.
 func NamesZigbeeSensor(name string, payload []byte, isSensor func(name string) bool) bool {
-	if parts := zigbeeEndpoint.FindStringSubmatch(name); parts != nil && isSensor(parts[1]) {
-		return false
-	}
-	return isDocument(payload) && strings.TrimSpace(string(device.JSONText(payload)))[0] == '{'
+	isObject := isDocument(payload) && bytes.TrimSpace(device.JSONText(payload))[0] == '{'
+
+	// An owner can call a lamp "hall/left" too. Its state has the quality of its radio link, which a channel lacks.
+	parts := zigbeeChannel.FindStringSubmatch(name)
+	isChannel := parts != nil && isSensor(parts[1]) && !bytes.Contains(payload, []byte(`"linkquality"`))
+
+	return isObject && !isChannel
 }

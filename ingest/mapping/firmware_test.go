@@ -30,3 +30,24 @@ func TestTheTemplateSaysWhichFirmwareARuleIsFor(t *testing.T) {
 		}
 	}
 }
+
+func TestAChannelOfAZigbeeSensorIsNoSensor(t *testing.T) {
+	for _, tc := range []struct {
+		name, payload string
+		isNew         bool
+	}{
+		{name: "hall/l1", payload: `{"state":"ON"}`},
+		{name: "hall/left", payload: `{"position":40}`},
+		{name: "hall/c2", payload: `{"state":"OPEN"}`},
+		{name: "hall/3", payload: `{"brightness":9}`},
+		{name: "hall/left", payload: `{"state":"ON","linkquality":80}`, isNew: true},
+		{name: "hall/l1", payload: `{"state":"ON","linkquality":80}`, isNew: true},
+		{name: "hall/lights", payload: `{"state":"ON"}`, isNew: true},
+		{name: "porch/left", payload: `{"state":"ON"}`, isNew: true},
+	} {
+		isSensor := func(name string) bool { return name == "hall" }
+		if NamesZigbeeSensor(tc.name, []byte(tc.payload), isSensor) != tc.isNew {
+			t.Errorf("not so: %+v", tc)
+		}
+	}
+}
