@@ -179,7 +179,10 @@ func (acl *ACL) substitute(pattern, user string) (filter string, applies bool) {
 	}
 
 	needsUser := strings.Contains(pattern, "%u") || acl.file.UserIsClientID
-	if strings.ContainsAny(user, "+#") || (user == Anonymous && (needsUser || acl.file.RefusesAnonymous)) {
+	lacksUser := user == Anonymous && needsUser
+	isRefused := user == Anonymous && acl.file.RefusesAnonymous
+	wouldBeWildcard := strings.ContainsAny(user, "+#")
+	if lacksUser || isRefused || wouldBeWildcard {
 		return "", false
 	}
 	return strings.NewReplacer("%u", user, "%c", clientID).Replace(pattern), true
@@ -187,9 +190,13 @@ func (acl *ACL) substitute(pattern, user string) (filter string, applies bool) {
 
 // addFilter adds the filter of a line to a rule.
 func addFilter(r *rules.Rule, l line, filter string) error {
+	// Only %c may bring braces. Any others could pass for a placeholder.
+	lineHasBraces := strings.ContainsAny(l.filter, "{}")
+	userHasBraces := strings.Count(filter, "{") > strings.Count(l.filter, "%c")
+
 	err := r.CheckFilter(filter)
 	switch {
-	case strings.Count(filter, "{") > strings.Count(l.filter, "%c"), strings.ContainsAny(l.filter, "{}"):
+	case lineHasBraces, userHasBraces:
 		err = errors.New("a rule cannot name a level with braces; write + for that level")
 	case l.access == "deny" && len(r.Except) == rules.MaxExceptions:
 		err = fmt.Errorf("at most %d deny lines can apply to one user; cover several with a wildcard", rules.MaxExceptions)

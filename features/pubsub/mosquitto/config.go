@@ -29,10 +29,12 @@ type config struct {
 	listeners   []*listener // the first takes the settings before any "listener" line
 }
 
+func newConfig(dir string) *config { return &config{dir: dir, listeners: []*listener{{}}} }
+
 // FindACL returns the ACL that applies to the users of a password file, by the mosquitto.conf in the same
 // directory. The path is empty if there is no such configuration, or if it names no ACL.
 func FindACL(passwordFile string) (path string, _ File, _ error) {
-	c := config{dir: filepath.Dir(passwordFile), listeners: []*listener{{}}}
+	c := newConfig(filepath.Dir(passwordFile))
 	main := filepath.Join(c.dir, "mosquitto.conf")
 	if _, err := os.Lstat(main); errors.Is(err, fs.ErrNotExist) {
 		return "", File{}, nil
@@ -47,7 +49,10 @@ func FindACL(passwordFile string) (path string, _ File, _ error) {
 		if l.obstacle != nil {
 			return "", File{}, l.obstacle
 		}
-		if l.aclFile != all[0].aclFile || (l.aclFile != "" && l.userIsClientID != file.UserIsClientID) {
+
+		hasOtherACL := l.aclFile != all[0].aclFile
+		readsItOtherwise := l.aclFile != "" && l.userIsClientID != file.UserIsClientID
+		if hasOtherACL || readsItOtherwise {
 			return "", File{}, fmt.Errorf("the listeners in %s give the same users different topics, but a login has the same topics on every port", main)
 		}
 	}
@@ -66,7 +71,7 @@ func FindACL(passwordFile string) (path string, _ File, _ error) {
 // UserIsClientID returns [File.UserIsClientID] by the mosquitto.conf beside a password file, for an ACL that
 // is named by hand. People do that when [FindACL] fails, so the lines that can be read decide.
 func UserIsClientID(passwordFile string) bool {
-	c := config{dir: filepath.Dir(passwordFile), listeners: []*listener{{}}}
+	c := newConfig(filepath.Dir(passwordFile))
 	_ = c.read(filepath.Join(c.dir, "mosquitto.conf"), true)
 	return slices.ContainsFunc(c.listenersOf(passwordFile), func(l *listener) bool { return l.userIsClientID })
 }

@@ -73,3 +73,32 @@ func TestAnACLThatIsNamedByHandKeepsTheMeaningOfTheClientID(t *testing.T) {
 		}
 	}
 }
+
+func FuzzConfiguration(f *testing.F) {
+	f.Add("per_listener_settings true\nlistener 1\npassword_file passwd\nacl_file first\nlistener 2\nallow_anonymous true")
+	f.Add("\ufeffacl_file\tmy acl \r\nplugin other.so\nmount_point a/")
+	dir := f.TempDir()
+
+	f.Fuzz(func(t *testing.T, text string) {
+		name := filepath.Join(dir, "included.conf")
+		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+
+		// The text is read as an included file, so that the test opens no path that the fuzzer makes up.
+		c := newConfig(dir)
+		if err := c.read(name, false); err != nil {
+			return
+		}
+
+		all := c.listenersOf(filepath.Join(dir, "passwd"))
+		if len(all) == 0 {
+			t.Fatal("no listener is left")
+		}
+		for _, l := range all {
+			if c.common.aclFile != "" && l.aclFile == "" {
+				t.Errorf("a listener has lost the common ACL: %+v", l)
+			}
+		}
+	})
+}

@@ -77,9 +77,11 @@ func (l *limit) mayRead(m *bus.Message) bool {
 // Undecided implements router.Grant.
 func (g *grant) Undecided() bool {
 	now := g.rights.Load()
-	l := now.limit
-	return now.NeedsClientID() || (l != nil && (l.members == nil || l.members.Err() != nil))
+	return now.NeedsClientID() || (now.limit != nil && now.limit.lacksMembers())
 }
+
+// lacksMembers reports whether the group's members are not known yet, or no longer.
+func (l *limit) lacksMembers() bool { return l.members == nil || l.members.Err() != nil }
 
 // limitLocked returns the limit of a grant's client, or nil if the client has none. It lets go of the
 // members of the client's earlier group.

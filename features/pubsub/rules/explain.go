@@ -112,7 +112,8 @@ func family(c *Client, topic string) string {
 // suggest returns the command that adds a rule for a topic, or "" if no rule can name the topic.
 func suggest(c *Client, action Action, topic string) string {
 	subject, filter := c.Subject(), family(c, topic)
-	if strings.Contains(filter, placeholder) || strings.Contains(filter, ClientID) || subject.CheckFilter(filter) != nil {
+	looksLikePlaceholder := strings.Contains(filter, placeholder) || strings.Contains(filter, ClientID)
+	if looksLikePlaceholder || subject.CheckFilter(filter) != nil {
 		return ""
 	}
 	who := []string{"--user", subject.User}

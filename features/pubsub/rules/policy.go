@@ -50,9 +50,10 @@ func NewPolicy(all []*Stored, sinks map[string]string, sensors []*SensorRule) *P
 	}
 	for _, r := range all {
 		if f := p.filtersOf(r); f != nil {
-			if key := (named{r.Subject, r.Generation}); r.IsPlain() {
+			if r.IsPlain() {
 				f.add(r)
 			} else {
+				key := named{r.Subject, r.Generation}
 				p.unshared[key] = append(p.unshared[key], r)
 			}
 			for _, filter := range slices.Concat(r.Publish, r.Subscribe) {
@@ -215,6 +216,7 @@ func (a *Access) rule(action Action, topic string) *Stored {
 
 // ReadsAny reports whether the client may read at least one topic that matches a valid filter.
 func (a *Access) ReadsAny(filter string) bool {
-	return a.all[Subscribe] || slices.ContainsFunc(a.filters, func(f *filters) bool { return f[Subscribe].overlaps(filter, a.own, true) }) ||
-		slices.ContainsFunc(a.bound, func(r boundRule) bool { return r.readsAny(filter) })
+	byPlainRule := func(f *filters) bool { return f[Subscribe].overlaps(filter, a.own, true) }
+	byBoundRule := func(r boundRule) bool { return r.readsAny(filter) }
+	return a.all[Subscribe] || slices.ContainsFunc(a.filters, byPlainRule) || slices.ContainsFunc(a.bound, byBoundRule)
 }
