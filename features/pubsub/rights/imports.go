@@ -17,6 +17,7 @@ type LoginRules struct {
 	values  map[string][]byte
 	byLogin map[string][]*rules.Stored
 	count   int // of all rules, after the changes so far
+	wanted  int // the rules of the imported logins so far
 }
 
 // NewLoginRules reads the rules among the values of a transaction.
@@ -40,6 +41,13 @@ func (all *LoginRules) Has(name, generation string) bool {
 // ReplaceImported returns the entries that replace the rules of a login's earlier import. The rules that
 // an admin has added stay. Call [LoginRules.CheckLimit] after the last login.
 func (all *LoginRules) ReplaceImported(ctx context.Context, name string, wanted []*rules.Stored, by device.Audit) (entries []settings.Entry, _ error) {
+	// Each pattern of an ACL applies to every user, so a small file can make more rules than fit in memory.
+	all.wanted += len(wanted)
+	if all.wanted > rules.MaxRules {
+		return nil, fmt.Errorf("%w: the ACL needs more than the %d MQTT rules that a hub can have; import fewer users, or cover several topics with a wildcard",
+			rest.ErrConflict, rules.MaxRules)
+	}
+
 	for _, old := range all.byLogin[name] {
 		isWanted := slices.ContainsFunc(wanted, func(r *rules.Stored) bool { return r.ID == old.ID })
 		if isWanted || !old.Imported {
