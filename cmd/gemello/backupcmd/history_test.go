@@ -201,7 +201,7 @@ func TestTheRowsOfAResultFileThatIsGivenUpAreComputedAgain(t *testing.T) {
 
 func TestADeviceCannotHideTheCommandThatRestoresFiles(t *testing.T) {
 	slow(t)
-	h := startPastHub(t, t.TempDir())
+	h := &pastHub{t: t, Node: cmdtest.StartNode(t, filepath.Join(t.TempDir(), "data"))}
 	h.Must(t, "device", "create", "restore")
 	h.Request(t, []string{"--device", "restore"}, "POST", "/devices/restore/messages/events", `{"v":4711}`)
 

@@ -25,11 +25,14 @@ import (
 const cpuSeconds = 20
 
 const (
-	readingsQuery = `gemello sql --from 7d --format csv "SELECT kwh FROM devices ORDER BY kwh"`
-	tableQuery    = `gemello sql --from 7d --format csv "SELECT kwh FROM daily ORDER BY kwh"`
-	keyCommand    = "gemello connection-string --device meter --key-only"
-	allKWh        = header + "1 20 300"
-	header        = "\ufeffkwh "
+	allKWh = header + "1 20 300"
+	header = "\ufeffkwh "
+)
+
+var (
+	readingsQuery = []string{"sql", "--from", "7d", "--format", "csv", "SELECT kwh FROM devices ORDER BY kwh"}
+	tableQuery    = []string{"sql", "--from", "7d", "--format", "csv", "SELECT kwh FROM daily ORDER BY kwh"}
+	keyQuery      = []string{"connection-string", "--device", "meter", "--key-only"}
 )
 
 var (
@@ -44,12 +47,18 @@ type owner struct {
 	t   *testing.T
 	dir string
 
-	values  map[string]string // the right output of some commands
+	values  []value
 	files   map[string]string // the right content of the uploads and of the sink's files
 	damaged string            // the file of the data directory that has got a wrong bit
 
 	node *child.Process
 	ran  map[string]bool // the advised commands
+}
+
+// value is the right output of a command.
+type value struct {
+	args []string
+	want string
 }
 
 // newDamageableHub returns a stopped hub that has every kind of file, and a backup of all its values.
@@ -66,16 +75,20 @@ func newDamageableHub(t *testing.T) *owner {
 	o.must(`gemello device create meter && gemello update add fw 2.0 firmware.bin && gemello pipeline apply daily --repair 7d --query '
 		SELECT deviceId, SUM(kwh) AS kwh INTO daily FROM devices TIMESTAMP BY $time GROUP BY deviceId, TumblingWindow(day, 1)'`)
 	o.must("gemello history import readings.csv")
-	o.await(tableQuery, allKWh)
+	o.awaitTable()
 
 	o.must("gemello sink apply copy --topic daily --files copy --format csv --every 1s")
-	o.await("cat $(find data/archive -name '*.csv') </dev/null | grep -c meter", "3")
+	cmdtest.Poll(t, "the rows of the sink", func() bool {
+		_, rows, _ := o.run("cat $(find data/archive -name '*.csv') </dev/null | grep -c meter")
+		return rows == "3"
+	})
 	o.flushHistory()
 
 	o.stop()
 	o.mustStart() // moves the log's records into table files
 	o.must("mkdir backups && gemello backup --to backups && cp data/hub.key hub.key")
-	o.values = map[string]string{readingsQuery: allKWh, tableQuery: allKWh, keyCommand: o.must(keyCommand)}
+	key := o.must("gemello " + strings.Join(keyQuery, " "))
+	o.values = []value{{readingsQuery, allKWh}, {tableQuery, allKWh}, {keyQuery, key}}
 	o.stop()
 
 	// The copies have other paths.
@@ -137,11 +150,19 @@ func (o *owner) must(line string) (stdout string) {
 	return stdout
 }
 
-func (o *owner) await(line, suffix string) {
+// ask is like run, for a command that only asks the node. It runs in the test's process, because most of the cost of
+// such a command is the start of the program.
+func (o *owner) ask(args ...string) (ok bool, stdout, stderr string) {
 	o.t.Helper()
-	cmdtest.Poll(o.t, suffix+" from "+line, func() bool {
-		_, stdout, _ := o.run(line)
-		return strings.HasSuffix(stdout, suffix)
+	code, stdout, stderr := cmdtest.Shell{}.Run(o.t, slices.Concat(args, []string{"--data", o.path("data")})...)
+	return code == 0, strings.Join(strings.Fields(stdout), " "), stderr
+}
+
+func (o *owner) awaitTable() {
+	o.t.Helper()
+	cmdtest.Poll(o.t, "all rows of the table", func() bool {
+		_, rows, _ := o.ask(tableQuery...)
+		return rows == allKWh
 	})
 }
 
@@ -207,16 +228,16 @@ func (o *owner) recover() {
 // look compares the values, and returns all errors, warnings and problems.
 func (o *owner) look() (isRight bool, said string) {
 	isRight = true
-	for line, want := range o.values {
-		ok, got, complaints := o.run(line)
-		if ok && got != want && !strings.Contains(complaints, "warning") {
-			o.t.Fatalf("%s gives %q without a warning, want %q", line, got, want)
+	for _, v := range o.values {
+		ok, got, complaints := o.ask(v.args...)
+		if ok && got != v.want && !strings.Contains(complaints, "warning") {
+			o.t.Fatalf("%v gives %q without a warning, want %q", v.args, got, v.want)
 		}
-		isRight, said = isRight && got == want, said+got+"\n"+complaints
+		isRight, said = isRight && got == v.want, said+got+"\n"+complaints
 	}
 
-	_, problems := o.shell("gemello problems")
-	return isRight, said + problems
+	_, problems, complaints := o.ask("problems")
+	return isRight, said + problems + "\n" + complaints
 }
 
 // follow takes the first advice of a text that it has not taken yet, and then the advice of that step. It reports whether
@@ -313,11 +334,14 @@ func (o *owner) checkOtherDays() {
 	lost.mustStart()
 	defer lost.stop()
 
-	lost.await(tableQuery, allKWh)
-	lost.await(readingsQuery+" 2>&1 | grep -c 'history restore'", "1")
+	lost.awaitTable()
+	cmdtest.Poll(o.t, "the advice on the lost file", func() bool {
+		_, _, complaints := lost.ask(readingsQuery...)
+		return strings.Contains(complaints, "history restore")
+	})
 	lost.must("gemello history restore --give-up")
 
-	_, got, complaints := lost.run(readingsQuery)
+	_, got, complaints := lost.ask(readingsQuery...)
 	if !slices.Contains([]string{header + "1 20", header + "1 300", header + "20 300"}, got) || !strings.Contains(complaints, "warning") {
 		o.t.Errorf("without one day, the readings are %q, with the warnings %q", got, complaints)
 	}

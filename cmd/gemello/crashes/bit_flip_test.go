@@ -88,7 +88,7 @@ func TestOneWrongBitInAnyFileEndsWithTheSameValues(t *testing.T) {
 			o.checkRestoreAround(file.name)
 
 			// The hub still has the file, so the location can be mended.
-			o.recover()
+			o.mustStart()
 			o.follow(said)
 			o.backUp()
 			o.restoreNewest()
