@@ -1,7 +1,9 @@
 package storage
 
 import (
+	"bytes"
 	"errors"
+	"log/slog"
 	"slices"
 	"strings"
 	"testing"
@@ -60,7 +62,10 @@ func TestRecordsKeepTheirOffsetsAndNewOnesFollowTheGap(t *testing.T) {
 
 func TestRetentionKeepsAConsumerInTheGapWithinRange(t *testing.T) {
 	c, tp := newClock(), at("a", 0)
-	l := open(t, c.options(vfs.NewMem()))
+	var said bytes.Buffer
+	o := c.options(vfs.NewMem())
+	o.Logger = slog.New(slog.NewTextHandler(&said, nil))
+	l := open(t, o)
 	defer l.Close()
 	mustCreate(t, l, "a", 1, "retention.ms", "60000")
 	appendOne(l, tp, data{values: []string{"old"}}, "")
@@ -78,6 +83,9 @@ func TestRetentionKeepsAConsumerInTheGapWithinRange(t *testing.T) {
 		mustVerify(t, l)
 	}
 	wantStart(1)
+	if strings.Contains(said.String(), heldBackWarning) || l.retention.waits.Load() {
+		t.Errorf("the gap's marker passes for records that a floor holds back: %s", &said)
+	}
 
 	appendOne(l, tp, data{values: []string{"new"}}, "")
 	wantStart(afterGap + 1)

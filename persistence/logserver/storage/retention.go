@@ -214,7 +214,8 @@ func (l *Log) retain(now int64) error {
 		return shrink(db, bounded, l.opts.RetentionBytes)
 	})
 	for _, r := range all {
-		r.start = r.p.keepGapMarker(r.start)
+		// A marker that stays is not due either, or it would pass for records that the floor holds back.
+		r.start, r.due = r.p.keepGapMarker(r.start), r.p.keepGapMarker(r.due)
 		if err != nil || r.start <= r.state.start {
 			continue
 		}
