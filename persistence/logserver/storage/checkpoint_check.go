@@ -22,7 +22,7 @@ func CheckFile(name string, content io.ReaderAt, size int64) (err error) {
 	// Pebble trusts some bytes that have no checksum.
 	defer func() {
 		if r := recover(); r != nil {
-			err = fmt.Errorf("cannot decode the file: %v", r)
+			err = corruptf("cannot decode the file: %v", r)
 		}
 	}()
 

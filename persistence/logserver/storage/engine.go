@@ -45,6 +45,7 @@ type engine struct {
 	home *disk.Home
 	// offline is set for the tools of a stopped log.
 	offline bool
+	accepts losses
 
 	// mu is held for reading while db is used and for writing while it is
 	// replaced; iterators are short.
@@ -132,13 +133,22 @@ func (e *engine) try() *attempt {
 	return a
 }
 
-func (e *engine) openWith(fs *guardedFS, readOnly bool) (db *pebble.DB, err error) {
+func (e *engine) openWith(fs *guardedFS, readOnly bool) (*pebble.DB, error) {
 	if err := e.home.Check(); err != nil {
 		return nil, err // nothing is made in its place
 	}
-	if err := e.checkEnds(); err != nil {
+	if err := e.checkFiles(); err != nil {
 		return nil, fmt.Errorf("cannot open the log in %s: %w", e.opts.Dir, err)
 	}
+
+	db, err := e.openUnchecked(fs, readOnly)
+	if err != nil {
+		return nil, fmt.Errorf("cannot open the log in %s: %w", e.opts.Dir, err)
+	}
+	return db, nil
+}
+
+func (e *engine) openUnchecked(fs *guardedFS, readOnly bool) (db *pebble.DB, err error) {
 	o := e.pebbleOptions(fs, readOnly)
 	defer o.Cache.Unref()
 	defer func() {
@@ -147,7 +157,6 @@ func (e *engine) openWith(fs *guardedFS, readOnly bool) (db *pebble.DB, err erro
 		}
 		if err != nil {
 			fs.cut(err)
-			err = fmt.Errorf("cannot open the log in %s: %w", e.opts.Dir, err)
 		}
 	}()
 	gate := newCompactionGate(fs.pace)
@@ -232,7 +241,12 @@ func (e *engine) shut(abandon bool) error {
 		}
 		return nil
 	}
-	return closeQuietly(db)
+
+	err := closeQuietly(db)
+	if err == nil && !e.readOnly {
+		e.noteWAL(e.fs, true)
+	}
+	return err
 }
 
 // closeQuietly turns a panic of Close, which follows broken invariants after a
@@ -266,8 +280,9 @@ func (e *engine) view(f func(*pebble.DB) error) error {
 
 func (e *engine) pebbleOptions(fs *guardedFS, readOnly bool) *pebble.Options {
 	cache := pebble.NewCache(e.opts.CacheBytes)
+	blobs := &blobFS{FS: fs, e: e}
 	o := &pebble.Options{
-		FS:                          &checkpointFS{FS: fs, plain: e.opts.FS, dir: e.checkpointDir()},
+		FS:                          &checkpointFS{FS: blobs, plain: e.opts.FS, dir: e.checkpointDir()},
 		ReadOnly:                    readOnly,
 		Cache:                       cache,
 		FormatMajorVersion:          engineFormat,
@@ -288,6 +303,14 @@ func (e *engine) pebbleOptions(fs *guardedFS, readOnly bool) *pebble.Options {
 			DataCorruption: func(i pebble.DataCorruptionInfo) {
 				e.damaged(i.Path, i.Details)
 			},
+			BlobFileRewriteBegin: func(i pebble.BlobFileRewriteInfo) { blobs.rewritten.Store(uint64(i.Input.DiskFileNum)) },
+			ManifestCreated:      func(i pebble.ManifestCreateInfo) { fs.hasManifest.CompareAndSwap(false, i.Err == nil) },
+			WALCreated: func(i pebble.WALCreateInfo) {
+				if i.Err == nil {
+					fs.newestWAL.Store(uint64(i.FileNum))
+					e.noteWAL(fs, false)
+				}
+			},
 		},
 	}
 	if e.offline {
@@ -303,7 +326,10 @@ func (e *engine) pebbleOptions(fs *guardedFS, readOnly bool) *pebble.Options {
 	o.ApplyCompressionSettings(func() pebble.DBCompressionSettings { return pebble.UniformDBCompressionSettings(&compression) })
 	o.Experimental.ValueSeparationPolicy = func() pebble.ValueSeparationPolicy {
 		garbage := usualGarbage
-		if e.thrifty.Load() {
+		switch {
+		case blobs.stopsRewrites.Load():
+			garbage = 1
+		case e.thrifty.Load():
 			garbage = thriftyGarbage
 		}
 		// Files have no minimum age for a rewrite, because an idle Pebble never looks at them again.
@@ -326,7 +352,7 @@ func (e *engine) isUnborn() bool {
 		return false
 	}
 	for _, n := range names {
-		if strings.HasSuffix(n, ".sst") || strings.HasSuffix(n, ".blob") {
+		if holdsRecords(n) || strings.HasPrefix(n, optionsPrefix) { // an opening writes its options last
 			return false
 		}
 		if strings.HasSuffix(n, ".log") {

@@ -4,34 +4,36 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"hash/crc32"
 	"io"
+	"iter"
 
-	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
-	"github.com/cockroachdb/pebble/v2/wal"
 )
-
-// A crash can tear the last write to the MANIFEST or to the newest write-ahead log, so Pebble stops without an
-// error where one of these files becomes unreadable. If the cause is damage, Pebble opens an earlier state of the
-// log, and deletes the tables that this state does not name. The code below runs first. It refuses a file only
-// with proof that the unreadable part was once whole, because a log must always open after a crash.
 
 // recordBlock is the unit of a MANIFEST or write-ahead log. A record has one chunk in each block that it touches.
 const recordBlock = 32 << 10
 
 // chunk is a part of a record, with its header: a checksum (4 bytes), the payload's length (2) and a type (1).
-// In a write-ahead log, the file's number (4) and the number of bytes that were synced before (8) follow.
+// In a write-ahead log, the file's number (4) and the number of bytes that were synced before (8) follow. The first
+// write-ahead log of a database lacks that last field, because Pebble creates it before it raises the format.
 type chunk []byte
 
 const (
 	manifestHeader = 7
+	firstWALHeader = 11
 	walHeader      = 19
 )
 
-// The types of chunks come in groups of four: a whole record, and its first, a middle and its last part.
-func (c chunk) isWAL() bool        { return c[6] >= 9 && c[6] <= 12 }
+// header returns the size of the chunk's header, or 0 for an unknown type.
+func (c chunk) header() int {
+	if c[6] < 1 || c[6] > 12 {
+		return 0
+	}
+	return [...]int{manifestHeader, firstWALHeader, walHeader}[(c[6]-1)/4]
+}
+
+// Each header has four types: a whole record, and its first, a middle and its last part.
 func (c chunk) beginsRecord() bool { return c[6]%4 == 1 || c[6]%4 == 2 }
 func (c chunk) endsRecord() bool   { return c[6]%4 == 1 || c[6]%4 == 0 }
 
@@ -50,9 +52,13 @@ func readRecordFile(fs vfs.FS, path string, number uint64) (recordFile, error) {
 	return recordFile{raw: raw, number: number}, errors.Join(err, f.Close())
 }
 
+// header returns the size of the headers in the file.
 func (f recordFile) header() int {
-	if f.number == 0 {
+	switch {
+	case f.number == 0:
 		return manifestHeader
+	case len(f.raw) >= firstWALHeader && chunk(f.raw).header() == firstWALHeader:
+		return firstWALHeader
 	}
 	return walHeader
 }
@@ -60,15 +66,18 @@ func (f recordFile) header() int {
 // claimed returns the chunk that a header at an offset describes, or nil if no header of this file is there.
 func (f recordFile) claimed(at int) chunk {
 	c := chunk(f.raw[at:min(len(f.raw), (at/recordBlock+1)*recordBlock)])
-	if len(c) < f.header() {
+	if len(c) < manifestHeader {
+		return nil
+	}
+	size := c.header() + int(binary.LittleEndian.Uint16(c[4:]))
+	if size > len(c) {
 		return nil
 	}
 
 	// A write-ahead log that is used again still has chunks with its former number.
-	ofWAL := f.number != 0 && c.isWAL() && binary.LittleEndian.Uint32(c[7:]) == uint32(f.number)
-	ofManifest := f.number == 0 && c[6] >= 1 && c[6] <= 4
-	size := f.header() + int(binary.LittleEndian.Uint16(c[4:]))
-	if (!ofWAL && !ofManifest) || size > len(c) {
+	ofWAL := f.number != 0 && c.header() > manifestHeader && binary.LittleEndian.Uint32(c[7:]) == uint32(f.number)
+	ofManifest := f.number == 0 && c.header() == manifestHeader
+	if !ofWAL && !ofManifest {
 		return nil
 	}
 	return c[:size]
@@ -87,14 +96,17 @@ func (f recordFile) intact(at int) chunk {
 	return c
 }
 
+// skipPadding returns the first offset from at on where a block has room for a header.
+func (f recordFile) skipPadding(at int) int {
+	if left := recordBlock - at%recordBlock; left < f.header() {
+		return at + left
+	}
+	return at
+}
+
 // damage returns the size of the whole records at the start of the file, and whether damage follows them.
 func (f recordFile) damage() (sound int, damaged bool) {
-	at := 0
-	for at < len(f.raw) {
-		if left := recordBlock - at%recordBlock; left < f.header() { // padding
-			at += left
-			continue
-		}
+	for at := 0; at < len(f.raw); at = f.skipPadding(at) {
 		c := f.intact(at)
 		if c == nil {
 			return sound, f.syncedBeyond(at) || f.lacksOneBit(at)
@@ -107,16 +119,58 @@ func (f recordFile) damage() (sound int, damaged bool) {
 	return sound, false
 }
 
-// syncedBeyond reports whether a chunk soon after an offset was written when the offset was already on the disk.
+// isClosedAt reports whether a write-ahead log continues at an offset with the mark that Pebble writes when it closes
+// the file. The mark is the header of an empty chunk of type 5, with the next file number.
+func (f recordFile) isClosedAt(at int) bool {
+	mark := binary.LittleEndian.AppendUint32([]byte{6: 5}, uint32(f.number)+1)
+	return bytes.HasPrefix(f.raw[min(f.skipPadding(at), len(f.raw)):], mark)
+}
+
+// records yields the readable records between two offsets, and skips damage.
+func (f recordFile) records(from, to int) iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		var record []byte // nil if the start of the record is lost
+		for at := from; at < to; {
+			c := f.intact(at)
+			if c == nil {
+				record = nil
+				at++
+				continue
+			}
+			at += len(c)
+
+			if c.beginsRecord() {
+				record = []byte{}
+			}
+			if record == nil {
+				continue
+			}
+			record = append(record, c[c.header():]...)
+			if c.endsRecord() {
+				if !yield(record) {
+					return
+				}
+				record = nil
+			}
+		}
+	}
+}
+
+// syncedBeyond reports whether a chunk after an offset was written when the offset was already on the disk.
 func (f recordFile) syncedBeyond(offset int) bool {
-	for at := offset + 1; at < min(len(f.raw), offset+2*recordBlock); at++ {
+	for at := offset + 1; at < len(f.raw); {
 		c := f.intact(at)
 		switch {
-		case c == nil:
-		case c.isWAL() && binary.LittleEndian.Uint64(c[11:]) > uint64(offset):
+		case c == nil && at < offset+2*recordBlock:
+			at++
+		case c == nil: // the rest is mostly unused room, and each used block begins with a chunk
+			at += recordBlock - at%recordBlock
+		case c.header() == walHeader && binary.LittleEndian.Uint64(c[11:]) > uint64(offset):
 			return true
-		case !c.isWAL() && c.beginsRecord(): // each record of a MANIFEST is synced before the next
+		case c.header() == manifestHeader && c.beginsRecord(): // each record of a MANIFEST is synced before the next
 			return true
+		default:
+			at += len(c)
 		}
 	}
 	return false
@@ -137,53 +191,4 @@ func (f recordFile) lacksOneBit(at int) bool {
 		}
 	}
 	return false
-}
-
-// unreadableEnd is the error for a file that is damaged after its first bytes.
-type unreadableEnd struct {
-	file   string
-	number uint64 // as in recordFile
-	sound  int64
-}
-
-func (e *unreadableEnd) Error() string {
-	return fmt.Sprintf("%s is damaged after byte %d: wrong checksum", e.file, e.sound)
-}
-
-func (*unreadableEnd) Unwrap() error { return pebble.ErrCorruption }
-
-// checkEnds returns an error for damage that Pebble would take for the trace of a crash, or for a new log.
-func (e *engine) checkEnds() error {
-	fs := e.opts.FS
-	found, err := pebble.Peek(e.dir(), fs)
-	switch {
-	case err != nil:
-		return err
-	case e.isUnborn():
-		return nil
-	case !found.Exists:
-		return fmt.Errorf("the file marker.manifest.*, which names the log's MANIFEST, is missing%.0w", pebble.ErrCorruption)
-	}
-	if err := checkEnd(fs, found.ManifestFilename, 0); err != nil {
-		return err
-	}
-
-	logs, err := wal.Scan(wal.Dir{FS: fs, Dirname: e.dir()})
-	if err != nil || len(logs) == 0 {
-		return err
-	}
-	newest := logs[len(logs)-1]
-	_, path := newest.SegmentLocation(0)
-	return checkEnd(fs, path, uint64(newest.Num))
-}
-
-func checkEnd(fs vfs.FS, path string, number uint64) error {
-	f, err := readRecordFile(fs, path, number)
-	if err != nil {
-		return err
-	}
-	if sound, damaged := f.damage(); damaged {
-		return &unreadableEnd{file: fs.PathBase(path), number: number, sound: int64(sound)}
-	}
-	return nil
 }

@@ -51,6 +51,9 @@ type guardedFS struct {
 	waiting atomic.Int32 // writers of an opening that wait for room
 	lacked  atomic.Bool  // one has
 
+	newestWAL   atomic.Uint64 // the number of the last write-ahead log that the database has created
+	hasManifest atomic.Bool   // the database has created a MANIFEST
+
 	isLeft      atomic.Bool   // nobody waits for the database any more
 	troubled    chan struct{} // closed when background work has failed once, or waits
 	troubleOnce sync.Once
@@ -93,8 +96,7 @@ func park() { select {} }
 
 // room refuses a compaction's file on a disk that is nearly full.
 func (g *guardedFS) room(name string, category vfs.DiskWriteCategory) error {
-	table := strings.HasSuffix(name, ".sst") || strings.HasSuffix(name, ".blob")
-	if !table || category == pace.Flush || !g.inUse.Load() {
+	if !holdsRecords(name) || category == pace.Flush || !g.inUse.Load() {
 		return nil
 	}
 	if free, ok := disk.Free(g, g.PathDir(name)); ok && free < compactionRoom {
@@ -119,7 +121,7 @@ func (g *guardedFS) ReuseForWrite(oldname, newname string, category vfs.DiskWrit
 // pebbleOptions says, and each opening writes it anew, so its damage must not keep the log closed.
 func (g *guardedFS) Open(name string, o ...vfs.OpenOption) (vfs.File, error) {
 	f, err := g.FS.Open(name, o...)
-	if err == nil && !g.inUse.Load() && strings.HasPrefix(g.PathBase(name), "OPTIONS-") {
+	if err == nil && !g.inUse.Load() && strings.HasPrefix(g.PathBase(name), optionsPrefix) {
 		f = &startFile{File: f}
 	}
 	return f, err

@@ -18,6 +18,8 @@ type Offline struct {
 	Dir string
 	// FS is the file system; nil means the disk.
 	FS vfs.FS
+
+	accepts losses
 }
 
 // open locks the directory and opens the database. Nothing is made that is not
@@ -41,10 +43,11 @@ func (o Offline) open(readOnly bool) (*engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	e.offline = true
+	e.offline, e.accepts = true, o.accepts
 	if err := e.openAtOnce(readOnly); err != nil {
-		var system syscall.Errno
-		if bySystem := errors.As(err, &system) || errors.Is(err, errCut); !bySystem || errors.Is(err, fs.ErrNotExist) {
+		_, isErrno := errors.AsType[syscall.Errno](err)
+		systemFailed := isErrno || errors.Is(err, errCut)
+		if !systemFailed || errors.Is(err, fs.ErrNotExist) {
 			err = &unopenedError{err}
 		}
 		return nil, errors.Join(err, e.close())
@@ -88,7 +91,8 @@ func (e *engine) openAtOnce(readOnly bool) error {
 	}
 }
 
-// viewDamaged is view for a database that may be damaged. Pebble panics if it cannot open a blob file.
+// viewDamaged is view for a database that may be damaged. Pebble panics if it needs a blob file that was
+// missing when it opened.
 func (e *engine) viewDamaged(f func(*pebble.DB) error) (err error) {
 	defer func() {
 		if r := recover(); r != nil {

@@ -37,6 +37,7 @@ type DumpFilter struct {
 // or damage. Keys and values that are not UTF-8 are in base64, in members whose
 // names end in Base64.
 func (o Offline) Dump(ctx context.Context, w io.Writer, f DumpFilter) error {
+	o.accepts.missingBlobs = true // the other records can still be saved
 	out := bufio.NewWriter(w)
 	err := readSound(ctx, o, func(db pebble.Reader, _ *lostWAL) error {
 		st, err := loadReader(db)

@@ -31,8 +31,9 @@ func (o Offline) Verify(ctx context.Context) (Report, error) {
 
 // isDamage reports whether an error comes from damaged or missing files of the database.
 func isDamage(err error) bool {
-	var unopened *unopenedError
-	return errors.As(err, &unopened) || pebble.IsCorruptionError(err) || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
+	_, wasRefused := errors.AsType[*unopenedError](err)
+	endsEarly := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
+	return wasRefused || endsEarly || isCorrupt(err)
 }
 
 // verify is Verify for a database at one moment; lost is what of it can't be read.

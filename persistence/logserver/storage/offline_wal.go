@@ -5,15 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/batchrepr"
 	"github.com/cockroachdb/pebble/v2/vfs"
-	"github.com/cockroachdb/pebble/v2/wal"
 
 	"github.com/gemello/gemello/persistence/logserver/batch"
 )
@@ -35,20 +32,35 @@ const DamagedWAL FindingKind = "damaged write-ahead log"
 // the files went; without it they are only not shown.
 func (o Offline) openSound(readOnly, drop bool) (e *engine, lost *lostWAL, kept string, err error) {
 	e, err = o.open(readOnly)
-	if err == nil {
-		return e, nil, "", nil
+	broken, isBroken := errors.AsType[*brokenWAL](err)
+	if !isBroken {
+		return e, nil, "", err
 	}
+
 	fs := o.FS
 	if fs == nil {
 		fs = vfs.Default
 	}
-	lost, lerr := findLostWAL(fs, fs.PathJoin(o.Dir, contentsDir), err)
-	if lost == nil || lerr != nil {
+	lost, lerr := findLostWAL(fs, fs.PathJoin(o.Dir, contentsDir), broken)
+	if lerr != nil {
 		return nil, nil, "", errors.Join(err, lerr)
 	}
-	if !drop {
-		o.FS, readOnly = soundFS{fs, lost}, true
-	} else if kept, err = lost.cut(fs, o.Dir); err != nil {
+
+	// Nothing is cut off unless the rest can be opened.
+	rest := o
+	rest.FS, rest.accepts.brokenWAL = soundFS{fs, lost}, true
+	e, rerr := rest.open(true)
+	switch {
+	case errors.Is(rerr, errFormat): // even the log's first commit is lost
+		return nil, nil, "", err
+	case rerr != nil || !drop:
+		return e, lost, "", rerr
+	}
+	if err := e.close(); err != nil {
+		return nil, nil, "", err
+	}
+
+	if kept, err = lost.cut(fs, o.Dir); err != nil {
 		return nil, nil, "", fmt.Errorf("cannot truncate the damaged write-ahead log: %w", err)
 	}
 	e, err = o.open(readOnly)
@@ -75,78 +87,31 @@ func readSound(ctx context.Context, o Offline, f func(pebble.Reader, *lostWAL) e
 
 // lostWAL is the end of the write-ahead logs that can't be had any more.
 type lostWAL struct {
-	file   string // the one that is damaged
-	sound  int64  // bytes before the first record that can't be read
-	cause  string
-	later  []string         // the write-ahead logs after it
+	*brokenWAL
+	later  []string         // the write-ahead logs after the broken one
 	next   map[uint32]int64 // offsets after the last ones seen in the lost part, by partition number
 	topics []string         // that the lost part names
 }
 
-// replayed is how Pebble tells where it could not go on.
-var replayed = regexp.MustCompile(`replaying wal (\d+), offset \((.*): (\d+)\)`)
-
-// findLostWAL reads from the error of an opening which write-ahead log is damaged,
-// and looks at what comes after; nil: the error is another.
-func findLostWAL(fs vfs.FS, dir string, opening error) (*lostWAL, error) {
-	end := damagedWAL(fs, opening)
-	if end == nil {
-		return nil, nil
-	}
-	number := end.number
-	l := &lostWAL{file: end.file, sound: end.sound, next: map[uint32]int64{}}
-	l.cause = opening.Error()[strings.LastIndex(opening.Error(), ": ")+2:]
-	logs, err := wal.Scan(wal.Dir{FS: fs, Dirname: dir})
+// findLostWAL looks at what comes after the broken place in the write-ahead logs.
+func findLostWAL(fs vfs.FS, dir string, broken *brokenWAL) (*lostWAL, error) {
+	l := &lostWAL{brokenWAL: broken, next: map[uint32]int64{}}
+	numbers, err := listWALs(fs, dir, broken.number)
 	if err != nil {
 		return nil, err
 	}
-	for _, w := range logs {
-		if uint64(w.Num) < number {
-			continue
+
+	for _, number := range numbers {
+		from := l.sound
+		if number > l.number {
+			from, l.later = 0, append(l.later, walName(number))
 		}
-		from := int64(0)
-		_, path := w.SegmentLocation(0)
-		if uint64(w.Num) == number {
-			from = l.sound
-		} else {
-			l.later = append(l.later, fs.PathBase(path))
-		}
-		if err := l.look(fs, path, uint64(w.Num), from); err != nil {
+		path := fs.PathJoin(dir, walName(number))
+		if err := l.look(fs, path, number, from); err != nil {
 			return nil, fmt.Errorf("cannot scan %s: %w", path, err)
 		}
 	}
 	return l, nil
-}
-
-// damagedWAL returns the place in a write-ahead log at which an opening has failed, or nil for another error.
-func damagedWAL(fs vfs.FS, opening error) *unreadableEnd {
-	var end *unreadableEnd
-	if errors.As(opening, &end) && end.number != 0 {
-		return end
-	}
-
-	m := replayed.FindStringSubmatch(details(opening))
-	if m == nil || !pebble.IsCorruptionError(opening) {
-		return nil
-	}
-	number, _ := strconv.ParseUint(m[1], 10, 64) // the pattern has only digits there
-	sound, _ := strconv.ParseInt(m[3], 10, 64)
-	return &unreadableEnd{file: fs.PathBase(m[2]), number: number, sound: sound}
-}
-
-// details is what an error and those in it have to say beside their text.
-func details(err error) string {
-	switch e := err.(type) { //nolint:errorlint // it walks the tree of errors itself
-	case nil:
-		return ""
-	case interface{ Unwrap() []error }:
-		var all strings.Builder
-		for _, one := range e.Unwrap() {
-			all.WriteString(details(one))
-		}
-		return all.String()
-	}
-	return fmt.Sprintf("%+v\n", err) + details(errors.Unwrap(err))
 }
 
 // look notes what the readable records from an offset on hold.
@@ -155,27 +120,8 @@ func (l *lostWAL) look(fs vfs.FS, path string, number uint64, from int64) error 
 	if err != nil {
 		return err
 	}
-
-	var commit []byte // nil if the start of the record is lost
-	for at := int(from); at < len(f.raw); {
-		c := f.intact(at)
-		if c == nil {
-			commit = nil
-			at++
-			continue
-		}
-		at += len(c)
-
-		if c.beginsRecord() {
-			commit = []byte{}
-		}
-		if commit != nil {
-			commit = append(commit, c[walHeader:]...)
-		}
-		if c.endsRecord() {
-			l.note(commit)
-			commit = nil
-		}
+	for commit := range f.records(int(from), len(f.raw)) {
+		l.note(commit)
 	}
 	return nil
 }
@@ -210,7 +156,7 @@ func (l *lostWAL) note(commit []byte) {
 // report says what is lost, and has the state reach to the offsets that were given
 // out, so that they are found missing.
 func (l *lostWAL) report(st *state) Finding {
-	detail := fmt.Sprintf("%s is unreadable from byte %d (%s); the log is rolled back to the last commit before that point", l.file, l.sound, l.cause)
+	detail := l.Error() + "; the log is rolled back to the last commit before that point"
 	if len(l.later) > 0 {
 		detail += "; the later files " + strings.Join(l.later, ", ") + " are discarded too"
 	}
@@ -232,15 +178,31 @@ func (l *lostWAL) report(st *state) Finding {
 	return Finding{Kind: DamagedWAL, First: -1, Next: -1, Detail: detail}
 }
 
-// cut leaves on the disk what was before the damage. The files as they were go to a
-// directory beside the database, whose name is returned; the last ones first, so that
-// a crash in between leaves a log that can be repaired.
+// cut leaves on the disk what was before the damage. It returns the directory that keeps the damaged files, or ""
+// if they were missing.
 func (l *lostWAL) cut(fs vfs.FS, dir string) (kept string, err error) {
 	lock, err := pebble.LockDirectory(fs.PathJoin(dir, contentsDir), fs)
 	if err != nil {
 		return "", err
 	}
 	defer lock.Close()
+
+	db := fs.PathJoin(dir, contentsDir)
+	if l.isMissing {
+		err = createEmpty(fs, fs.PathJoin(db, walName(l.number)))
+	} else {
+		kept, err = l.shorten(fs, dir)
+	}
+	if err != nil {
+		return "", err
+	}
+	return kept, errors.Join(removeWALNotes(fs, db, ""), syncDir(fs, db))
+}
+
+// shorten ends the write-ahead logs before the damage. The files as they were go to a
+// directory beside the database, whose name is returned; the last ones first, so that
+// a crash in between leaves a log that can be repaired.
+func (l *lostWAL) shorten(fs vfs.FS, dir string) (kept string, err error) {
 	for n := 1; kept == ""; n++ {
 		name := fs.PathJoin(dir, fmt.Sprintf("damaged-%d", n))
 		if _, err := fs.Stat(name); err != nil {
@@ -256,17 +218,18 @@ func (l *lostWAL) cut(fs vfs.FS, dir string) (kept string, err error) {
 			return "", err
 		}
 	}
-	if err := fs.Link(in(l.file), fs.PathJoin(kept, l.file)); err != nil {
+	file := walName(l.number)
+	if err := fs.Link(in(file), fs.PathJoin(kept, file)); err != nil {
 		return "", err
 	}
-	short := in(strings.TrimSuffix(l.file, ".log") + ".dbtmp") // removed by an opening
-	if err := copyStart(fs, in(l.file), short, l.sound); err != nil {
+	short := in(strings.TrimSuffix(file, ".log") + ".dbtmp") // removed by an opening
+	if err := copyStart(fs, in(file), short, l.sound); err != nil {
 		return "", err
 	}
-	if err := fs.Rename(short, in(l.file)); err != nil {
+	if err := fs.Rename(short, in(file)); err != nil {
 		return "", err
 	}
-	return kept, errors.Join(syncDir(fs, kept), syncDir(fs, fs.PathJoin(dir, contentsDir)))
+	return kept, syncDir(fs, kept)
 }
 
 func copyStart(fs vfs.FS, from, to string, n int64) error {
@@ -309,7 +272,7 @@ func (s soundFS) List(dir string) ([]string, error) {
 
 func (s soundFS) Open(name string, o ...vfs.OpenOption) (vfs.File, error) {
 	f, err := s.FS.Open(name, o...)
-	if err == nil && s.PathBase(name) == s.lost.file {
+	if err == nil && s.PathBase(name) == walName(s.lost.number) {
 		f = &startFile{File: f, left: s.lost.sound}
 	}
 	return f, err

@@ -80,7 +80,7 @@ func (l *Log) readError(err error) error {
 		return nil
 	case errors.As(err, &known):
 		return known
-	case pebble.IsCorruptionError(err):
+	case isCorrupt(err):
 		l.opts.Logger.Error("cannot read the log because a file is damaged; stop the node and run gemello log verify", "err", err.Error())
 		l.engine.damaged("a file", err)
 		l.metrics.damaged.Inc()

@@ -27,6 +27,17 @@ func (e *DamageError) Error() string {
 	return fmt.Sprintf("%s of the log is damaged (%s); stop the process that uses the log and run: %s", e.File, e.Detail, shellword.Gemello("log", "verify", "--data", e.Dir))
 }
 
+// isCorrupt reports whether an error says that a file of the database is damaged.
+func isCorrupt(err error) bool {
+	_, isBlob := errors.AsType[*unreadableBlob](err)
+	return isBlob || pebble.IsCorruptionError(err)
+}
+
+// corruptf returns an error for which isCorrupt is true.
+func corruptf(format string, args ...any) error {
+	return fmt.Errorf("%s%.0w", fmt.Sprintf(format, args...), pebble.ErrCorruption)
+}
+
 // damaged notes damage that Pebble has met.
 func (e *engine) damaged(file string, detail error) {
 	d := &DamageError{Dir: e.opts.Dir, File: e.opts.FS.PathBase(file), Detail: firstLine(detail)}
@@ -92,7 +103,7 @@ func firstLine(err error) string {
 
 // remedy adds to the error of an opening how to save what is not damaged.
 func (l *Log) remedy(err error) error {
-	if !pebble.IsCorruptionError(err) {
+	if !isCorrupt(err) {
 		return err
 	}
 	return fmt.Errorf("%w; run %s to see what is lost; then copy the directory and run %s to discard the damaged data and keep the rest", err,
