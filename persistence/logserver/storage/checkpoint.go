@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -35,6 +36,9 @@ func (l *Log) Checkpoint() (dir string, remove func() error, err error) {
 		if err := e.opts.FS.MkdirAll(dir, 0o700); err != nil {
 			return err
 		}
+		if err := e.ensureManifest(db); err != nil {
+			return err
+		}
 		if err := writeCheckpoint(db, e.opts.FS.PathJoin(dir, contentsDir)); err != nil {
 			return err
 		}
@@ -48,6 +52,28 @@ func (l *Log) Checkpoint() (dir string, remove func() error, err error) {
 		return "", nil, errors.Join(fmt.Errorf("cannot make a checkpoint of the log: %w", err), e.removeCheckpoint())
 	}
 	return dir, e.removeCheckpoint, nil
+}
+
+// manifestTimeout bounds how long a checkpoint waits for a flush, which does not end on a full disk.
+const manifestTimeout = 30 * time.Second
+
+// ensureManifest makes the database write a MANIFEST if it has not yet, because Pebble would put an empty one into a
+// checkpoint. An opening writes none if a crash of the opening before has left no write-ahead log to replay.
+func (e *engine) ensureManifest(db *pebble.DB) error {
+	if e.fs.hasManifest.Load() {
+		return nil
+	}
+
+	flushed, err := db.AsyncFlush()
+	if err != nil {
+		return err
+	}
+	select {
+	case <-flushed:
+		return nil
+	case <-time.After(manifestTimeout):
+		return errors.New("timed out waiting for the disk")
+	}
 }
 
 func writeCheckpoint(db *pebble.DB, dir string) (err error) {

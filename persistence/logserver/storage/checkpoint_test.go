@@ -3,6 +3,7 @@ package storage
 import (
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -55,6 +56,27 @@ func TestACheckpointAmongWritesHasAllAcknowledgedRecords(t *testing.T) {
 		mustVerify(t, copied)
 		must(t, copied.Close())
 		must(t, remove())
+	}
+}
+
+func TestACheckpointAfterAnInterruptedOpeningHasItsRecords(t *testing.T) {
+	o := newClock().lean(vfs.NewMem())
+	l := open(t, o)
+	mustCreate(t, l, "a", 1)
+	must(t, l.Close())
+	must(t, open(t, o).Close())
+
+	// The opening has flushed what it had replayed, and has crashed before it created a write-ahead log.
+	for _, path := range slices.Concat(filesNamed(t, o, ".log"), filesNamed(t, o, optionsPrefix), filesNamed(t, o, walNotePrefix)) {
+		must(t, o.FS.Remove(path))
+	}
+	l = open(t, o)
+	defer l.Close()
+
+	dir, _, err := l.Checkpoint()
+	must(t, err)
+	if r, err := (Offline{Dir: dir, FS: o.FS}).Verify(ctx); err != nil || !r.Sound() || r.Topics != 1 {
+		t.Errorf("the checkpoint has %+v: %v", r, err)
 	}
 }
 
