@@ -27,6 +27,7 @@ import (
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/nodelist"
+	"github.com/gemello/gemello/internal/sockowner"
 )
 
 func NewServeCmd(a *cli.App) *cobra.Command {
@@ -110,8 +111,9 @@ func unknownVariables(a *cli.App) []string {
 }
 
 // trustsUnknownOwners reports whether a test or a benchmark has started the process with [child.TrustUnknownOwners].
+// Nothing needs that on Linux, where it would admit every local user whenever a lookup fails.
 func trustsUnknownOwners(a *cli.App) bool {
-	return slices.Contains(a.Environ(), child.TrustUnknownOwners)
+	return !sockowner.Supported && slices.Contains(a.Environ(), child.TrustUnknownOwners)
 }
 
 // server is one run of gemello serve or gemello edge run.
