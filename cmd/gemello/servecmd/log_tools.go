@@ -132,7 +132,8 @@ func newLogRepairCmd(a *cli.App) *cobra.Command {
 		Long: "Repair a stopped log and report what data was lost. Make a copy of the directory first.\n\n" +
 			"Damaged record batches at the end of a partition are discarded. Damaged batches in the middle of a partition " +
 			"and the end of a damaged write-ahead log are discarded only with --drop-damaged. The original write-ahead log " +
-			"files are then kept in a directory named damaged-N. The offsets of discarded records are never reused.\n\n" +
+			"files are then kept in a directory named damaged-N. " +
+			"The offsets of discarded records are never reused, unless the end of a write-ahead log is gone.\n\n" +
 			"The exit code is 1 if problems remain.",
 		Args:    cobra.NoArgs,
 		Example: "gemello log repair --data ./data/log --dry-run",
