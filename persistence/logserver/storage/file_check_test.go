@@ -223,6 +223,11 @@ func mustRollBack(t *testing.T, o Options, want []string) {
 	}
 	mustRefuse(t, o)
 
+	var dumped strings.Builder
+	if err := off.Dump(ctx, &dumped, DumpFilter{Partition: -1}); err != nil || !strings.Contains(dumped.String(), `"damage"`) {
+		t.Errorf("the dump does not say that it is incomplete: %q, %v", &dumped, err)
+	}
+
 	if out := verifyAndRepair(t, o, nil); len(out.Left) > 0 || out.Lost[0].Kind != DamagedWAL {
 		t.Fatalf("the repair says %+v", out)
 	}

@@ -39,27 +39,17 @@ type DumpFilter struct {
 func (o Offline) Dump(ctx context.Context, w io.Writer, f DumpFilter) error {
 	o.accepts.missingBlobs = true // the other records can still be saved
 	out := bufio.NewWriter(w)
-	err := readSound(ctx, o, func(db pebble.Reader, _ *lostWAL) error {
-		st, err := loadReader(db)
-		if err != nil {
+	err := readSound(ctx, o, func(db pebble.Reader, lost *lostWAL) error {
+		d := &dump{ctx: ctx, db: db, st: newState(), f: f, enc: plainjson.NewEncoder(out)}
+		if err := d.load(lost); err != nil {
 			return err
 		}
-		d := &dump{ctx: ctx, db: db, st: st, f: f, enc: plainjson.NewEncoder(out)}
 		return d.run()
 	})
 	if ferr := out.Flush(); err == nil {
 		err = ferr
 	}
 	return err
-}
-
-// loadReader reads the state without the damage that Verify reports.
-func loadReader(db pebble.Reader) (*state, error) {
-	v := &verifier{ctx: context.Background(), db: db, st: newState(), compacted: map[uint32]compactState{}}
-	if err := v.states(); !isDamage(err) {
-		return v.st, err
-	}
-	return v.st, nil
 }
 
 type dump struct {
@@ -74,6 +64,22 @@ type line map[string]any
 
 func (d *dump) wants(tp TopicPartition) bool {
 	return (d.f.Topic == "" || d.f.Topic == tp.Topic) && (d.f.Partition < 0 || d.f.Partition == tp.Partition)
+}
+
+// load reads as much of the state as it can. It writes a line for damage that can hide topics or their newest records.
+func (d *dump) load(lost *lostWAL) error {
+	if lost != nil {
+		if err := d.enc.Encode(line{"type": "damage", "error": lost.Error()}); err != nil {
+			return err
+		}
+	}
+
+	v := &verifier{ctx: d.ctx, db: d.db, st: d.st, compacted: map[uint32]compactState{}}
+	err := v.states()
+	if isDamage(err) {
+		return d.enc.Encode(line{"type": "damage", "error": firstLine(err)})
+	}
+	return err
 }
 
 func (d *dump) run() error {
