@@ -65,6 +65,14 @@ type Manifest struct {
 type Unannounced struct {
 	history.Period
 	Imported int64 `json:"imported"`
+	// Devices has the parts of the period that concern each device. Without it, the period concerns all devices.
+	Devices []DevicePeriod `json:"devices,omitempty"`
+}
+
+// DevicePeriod has the times of some readings of a device.
+type DevicePeriod struct {
+	Device string `json:"device"`
+	history.Period
 }
 
 // Receipt says how many rows a request has added or removed. A request is repeated if the writer changes

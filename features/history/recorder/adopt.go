@@ -104,11 +104,11 @@ func (r *Recorder) Adopt(ctx context.Context, request string, staged manifest.Fi
 		if err != nil {
 			return 0, err
 		}
-		e.note.Period = history.PeriodOf(all)
+		e.addedSpans, e.note.Period = spans, history.PeriodOf(all)
 		if added, err = s.adopt(ctx, staged, from, e); err != nil {
 			return 0, err
 		}
-		return added, e.announce(ctx, spans...) // even if the history already had the rows
+		return added, e.announce(ctx) // even if the history already had the rows
 	})
 }
 

@@ -12,7 +12,10 @@ import (
 
 // An import is announced after its commit, because a repair that begins earlier would not find the rows. A crash
 // between the two steps must not lose the announcement, so the commit also sets [manifest.Manifest.Unannounced].
-// A further commit clears that member. If the member is left over, the tidier announces its period for all devices.
+// A further commit clears that member. If the member is left over, the tidier announces it.
+
+// maxNotedSpans bounds that member. Beyond it, a crash marks the whole period of the import for all devices.
+const maxNotedSpans = 1000
 
 // DeviceSpan has the times of some imported readings of a device. An empty Device stands for all devices.
 type DeviceSpan struct {
@@ -39,13 +42,34 @@ func (s *session) spansOf(ctx context.Context, staged manifest.File) (spans []De
 	return spans, all, err
 }
 
+// noteOf returns spans in the form of [manifest.Unannounced.Devices].
+func noteOf(spans []DeviceSpan) (periods []manifest.DevicePeriod) {
+	if len(spans) > maxNotedSpans {
+		return nil
+	}
+
+	for _, s := range spans {
+		periods = append(periods, manifest.DevicePeriod{Device: s.Device, Period: history.PeriodOf(s.Span)})
+	}
+	return periods
+}
+
 // announceLeftover announces an import that was interrupted after its commit. The caller has the tidier's turn.
 func (s *session) announceLeftover(ctx context.Context) error {
 	current, _ := s.manifests()
-	if left := current.Unannounced; !left.IsZero() && s.o.Announce != nil {
-		return s.announce(ctx, left.Imported, []DeviceSpan{{Span: left.Span()}})
+	left := current.Unannounced
+	if left.IsZero() || s.o.Announce == nil {
+		return nil
 	}
-	return nil
+
+	var spans []DeviceSpan
+	for _, p := range left.Devices {
+		spans = append(spans, DeviceSpan{Device: p.Device, Span: p.Span()})
+	}
+	if len(spans) == 0 {
+		spans = []DeviceSpan{{Span: left.Span()}}
+	}
+	return s.announce(ctx, left.Imported, spans)
 }
 
 func (s *session) announce(ctx context.Context, imported int64, spans []DeviceSpan) error {

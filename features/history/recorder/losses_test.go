@@ -137,10 +137,10 @@ func TestAnImportIsAnnouncedAfterItsCommitAlsoAcrossACrash(t *testing.T) {
 	want("d1@3 sees 2")
 
 	failure = errKilled
-	_, err := r.adopt(n, "b", []string{"d2"}, 5)
+	_, err := r.adopt(n, "b", []string{"d2"}, 5, 8)
 	wantError(t, err, "keeps trying")
 	n.Close()
 	n, got, failure = r.node(announcing), nil, nil
-	want("@5 sees 3")
+	want("d2@8 sees 4", "d2@5 sees 4")
 	want()
 }

@@ -60,6 +60,7 @@ type importEdit struct {
 	receipt          manifest.Receipt
 	removed          int64
 	removedSpans     map[string]DeviceSpan // by device
+	addedSpans       []DeviceSpan
 
 	awaiting string // the import that waits for its next request, if any
 	patience time.Duration
@@ -106,13 +107,19 @@ func (e *importEdit) apply(m *manifest.Manifest) {
 		m.LastImport = max(m.LastImport, m.Imports[n-1].Number)
 	}
 	m.Unannounced = e.note
+	m.Unannounced.Devices = noteOf(e.spans())
 	m.AddReceipt(e.receipt)
 }
 
-// announce starts the repairs for the removed rows and for some added rows.
-func (e *importEdit) announce(ctx context.Context, added ...DeviceSpan) error {
+// spans returns the times of the added and of the removed rows.
+func (e *importEdit) spans() []DeviceSpan {
+	return slices.AppendSeq(slices.Clip(e.addedSpans), maps.Values(e.removedSpans))
+}
+
+// announce starts the repairs for the added and for the removed rows.
+func (e *importEdit) announce(ctx context.Context) error {
 	if e.s.o.Announce == nil {
 		return nil
 	}
-	return e.s.announce(ctx, e.note.Imported, slices.AppendSeq(added, maps.Values(e.removedSpans)))
+	return e.s.announce(ctx, e.note.Imported, e.spans())
 }

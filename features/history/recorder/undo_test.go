@@ -101,7 +101,7 @@ func TestAnUndoIsAnnouncedAfterACrash(t *testing.T) {
 	n := r.node(announcing)
 	n.mustWork()
 	r.as("i", false, start).mustAdopt(n, 1, "a", []string{"x"}, 3)
-	want := []DeviceSpan{{Span: last[0].Span}}
+	want := []DeviceSpan{{Device: "x", Span: last[0].Span}}
 	failure = errKilled
 	_, err := n.Undo(t.Context(), manifest.RandomID(), "i")
 	wantError(t, err, "keeps trying")
