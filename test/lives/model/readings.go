@@ -91,7 +91,8 @@ type Reading struct {
 	Typed       bool         // a driver has read the message
 	Corrections []Correction // oldest first
 
-	// KeepsSite says that an erasure has deleted the device's earlier sites, so only Site tells where the reading has counted.
+	// KeepsSite says that only Site tells where the reading has counted. An erasure has deleted the device's earlier
+	// sites, or a restore has gone back to a time before the device.
 	KeepsSite bool
 
 	Erased  bool
@@ -281,14 +282,19 @@ func (h *Hub) Restored(backup *Hub, made time.Time, gap Span) *Hub {
 	restored := backup.Clone()
 	for _, r := range h.Readings {
 		if r.Delivered.After(made) && r.Import == "" {
-			r.Lost = true
-			r.AfterBackup = true
-			restored.Readings = append(restored.Readings, r)
+			restored.addLost(r)
 		}
 	}
 
 	restored.add(Event{Kind: Restored, At: gap.To, Span: Span{To: gap.To}, Gap: gap})
 	return restored
+}
+
+// addLost gives a restored model a reading from after its backup.
+func (h *Hub) addLost(r Reading) {
+	r.Lost, r.AfterBackup = true, true
+	r.KeepsSite = r.KeepsSite || h.IsOrphan(r)
+	h.Readings = append(h.Readings, r)
 }
 
 // Resumed returns the model after the restore of an exact backup, which is a clone of h from the beginning of the gap.
@@ -303,8 +309,7 @@ func (h *Hub) Resumed(backup *Hub, gap Span) *Hub {
 		wasBackedUp := slices.ContainsFunc(backup.Readings, func(b Reading) bool { return b.ID == r.ID && b.Delivered.Equal(r.Delivered) })
 		wasSentInGap := r.Import == "" && r.Delivered.After(gap.From)
 		if !wasBackedUp && wasSentInGap && open.Has(r.Measured) {
-			r.Lost, r.AfterBackup = true, true
-			resumed.Readings = append(resumed.Readings, r)
+			resumed.addLost(r)
 		}
 	}
 
