@@ -58,12 +58,50 @@ func (c *tagChange) holdsNow() bool { return c.until == 0 && (!c.backdated || c.
 // HasTagHistory reports whether the twin has earlier values of its tags.
 func (t *Twin) HasTagHistory() bool { return t.history != "" }
 
-// ForgetTagHistory leaves the twin only its present tags.
-func (t *Twin) ForgetTagHistory() {
-	if t.history != "" {
-		t.history = ""
+// ForgetTagHistory forgets what was written up to a time in Unix milliseconds. The tags of that moment then hold for all
+// earlier times, and later changes keep their periods.
+func (t *Twin) ForgetTagHistory(through int64) {
+	h := t.tagHistory()
+	h.earlier = slices.DeleteFunc(h.earlier, func(l tagLife) bool { return l.deleted <= through })
+	for i := range h.earlier {
+		h.earlier[i].forget(through)
+	}
+	h.own.forget(through)
+
+	left := ""
+	if len(h.earlier) > 0 || len(h.own.changes) > 0 {
+		left = string(h.append(nil))
+	}
+	if left != t.history {
+		t.history = left
 		t.Version++
 	}
+}
+
+// forget keeps only the changes after a time. Each of their tags begins with the value that it had at that time.
+func (l *tagLife) forget(through int64) {
+	if l.lostBefore <= through {
+		l.lostBefore = 0
+	}
+
+	values := map[string]string{}
+	var kept []tagChange
+	for _, c := range l.changes {
+		if c.written <= through {
+			l.exactFrom = max(l.exactFrom, c.written)
+			if c.holdsNow() {
+				values[c.name] = c.value
+			}
+			continue
+		}
+
+		if value, isFirst := values[c.name]; isFirst {
+			kept = append(kept, tagChange{name: c.name, value: value})
+			delete(values, c.name)
+		}
+		kept = append(kept, c)
+	}
+	l.changes = kept
 }
 
 // Remains returns what stays of a twin when its device is deleted: an empty twin with the history of its tags.

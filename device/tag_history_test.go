@@ -141,9 +141,34 @@ func TestEachDeviceOfAnIDKeepsItsTags(t *testing.T) {
 	wantTags(t, next.PastTags(3999), map[int64]string{1100: `{"site":"north"}`, 1300: `{"site":"fixed"}`, 2500: `{"site":"south"}`})
 	wantTags(t, next.PastTags(4000), map[int64]string{1100: `{"site":"new"}`, 2500: `{"site":"new"}`})
 
-	next.ForgetTagHistory()
+	next.ForgetTagHistory(math.MaxInt64)
 	if encoded, _ := next.MarshalBinary(); strings.Contains(string(encoded), "north") {
 		t.Error("an erased twin still has an earlier tag")
+	}
+}
+
+func TestALateErasureKeepsThePeriodsOfLaterChanges(t *testing.T) {
+	d := newDatedTwin(t, `{"site":"north","tenant":"former"}`)
+	d.patch(2000, `{"site":"south","tenant":"B"}`)
+	d.patch(2500, `{"site":"wrong"}`, 1100, 1200)
+	d.patch(4000, `{"site":"west"}`)
+	remains := d.Remains(time.UnixMilli(1000), time.UnixMilli(5000))
+
+	for _, twin := range []Twin{d.Twin, remains} {
+		twin.ForgetTagHistory(3000)
+		wantTags(t, twin.PastTags(math.MaxInt64), map[int64]string{
+			1150: `{"site":"south","tenant":"B"}`, 3500: `{"site":"south","tenant":"B"}`, 4500: `{"site":"west","tenant":"B"}`,
+		})
+		for _, erased := range []string{"north", "former", "wrong"} {
+			if encoded, _ := twin.MarshalBinary(); strings.Contains(string(encoded), erased) {
+				t.Errorf("the twin still has the tag %s", erased)
+			}
+		}
+
+		repeated := twin
+		if repeated.ForgetTagHistory(3000); repeated.Version != twin.Version {
+			t.Error("repeating the erasure changes the twin")
+		}
 	}
 }
 

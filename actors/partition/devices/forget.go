@@ -3,6 +3,9 @@ package devices
 import (
 	"encoding/binary"
 	"errors"
+	"fmt"
+	"math"
+	"strconv"
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
@@ -10,7 +13,8 @@ import (
 )
 
 // KindForget is the kind of the device-log records that delete the latest values and the earlier tags of a device and its
-// modules. The body is empty. All nodes must know the kind before such a record is appended.
+// modules. The body is empty, or has a time in decimal Unix milliseconds after which changes of tags keep their periods.
+// All nodes must know the kind before such a record is appended.
 const KindForget = "forget"
 
 const nameForgotten = "F" // + device ID: the arrival of the device's last such record
@@ -22,6 +26,14 @@ const nameForgotten = "F" // + device ID: the arrival of the device's last such 
 // Each document is written to the state topic, where it covers all earlier messages. A rebuild or a
 // backup therefore never merges those messages again, and need not know this kind.
 func (d *Core) forget(r *partition.Record) error {
+	through := int64(math.MaxInt64)
+	if len(r.Value) > 0 {
+		var err error
+		if through, err = strconv.ParseInt(string(r.Value), 10, 64); err != nil {
+			return d.reject(r, fmt.Errorf("%w: the body of a forget record must be empty, or a time in milliseconds", device.ErrArgument))
+		}
+	}
+
 	id := refOf(r).Device
 	doc, err := d.cache.get(id)
 	if err != nil {
@@ -33,30 +45,56 @@ func (d *Core) forget(r *partition.Record) error {
 		d.values.put(nameForgotten+id, binary.AppendVarint([]byte{1}, reply.Version))
 		for _, module := range append([]string{""}, doc.Modules...) {
 			key := device.Ref{Device: id, Module: module}.Key()
-			if err := errors.Join(d.forgetTags(key), d.replaceLatest(key, nil)); err != nil {
+			if err := errors.Join(d.forgetTags(key, through), d.replaceLatest(key, nil)); err != nil {
 				return err
 			}
 		}
 	}
 
-	// The device's own name is the prefix of its modules' names, and a scan begins after its prefix.
-	own := remainsName(device.Ref{Device: id})
-	d.values.put(own, nil)
-	if _, err := d.dropRemains(own, func([]byte) bool { return true }); err != nil {
+	if err := d.forgetRemains(id, through); err != nil {
 		return err
 	}
 	d.reply(r, reply)
 	return nil
 }
 
-func (d *Core) forgetTags(key string) error {
+func (d *Core) forgetTags(key string, through int64) error {
 	doc, err := d.cache.get(key)
-	if doc != nil && doc.Twin.HasTagHistory() {
-		n := *doc
-		n.Twin.ForgetTagHistory()
+	if doc == nil {
+		return err
+	}
+
+	n := *doc
+	if n.Twin.ForgetTagHistory(through); n.Twin.Version != doc.Twin.Version {
 		d.put(key, &n)
 	}
-	return err
+	return nil
+}
+
+// forgetRemains does the same for the deleted device with an ID, and for its modules.
+func (d *Core) forgetRemains(id string, through int64) error {
+	// The device's own name is the prefix of its modules' names, and a scan begins after its prefix.
+	own := remainsName(device.Ref{Device: id})
+	modules, err := d.findRemains(own, MaxExpired, func([]byte) bool { return true })
+	if err != nil {
+		return err
+	}
+
+	for _, name := range append([]string{own}, modules...) {
+		encoded, err := d.values.get(name)
+		if err != nil {
+			return err
+		}
+
+		var remains device.Twin
+		var left []byte
+		if remains.UnmarshalBinary(encoded) == nil && remains.DeletedAt().UnixMilli() > through {
+			remains.ForgetTagHistory(through)
+			left, _ = remains.AppendBinary(nil) // a twin always encodes
+		}
+		d.values.put(name, left)
+	}
+	return nil
 }
 
 func (d *Core) replaceLatest(key string, values latest.Values) error {

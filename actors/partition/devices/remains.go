@@ -56,15 +56,6 @@ func (d *Core) inheritRemains(r *partition.Record, ref device.Ref, twin *device.
 	return nil
 }
 
-// dropRemains deletes up to MaxExpired remains with a prefix for which a condition holds, and returns their number.
-func (d *Core) dropRemains(prefix string, drops func(encoded []byte) bool) (int, error) {
-	names, err := d.findRemains(prefix, MaxExpired, drops)
-	for _, name := range names {
-		d.values.put(name, nil)
-	}
-	return len(names), err
-}
-
 func (d *Core) findRemains(prefix string, limit int, wanted func(encoded []byte) bool) (names []string, _ error) {
 	err := d.values.scan(prefix, "", func(name string, encoded []byte) (bool, error) {
 		if wanted(encoded) {
@@ -95,7 +86,10 @@ func (d *Core) expire(r *partition.Record) error {
 		return d.reject(r, fmt.Errorf("%w: the body of an expire record must be a time in milliseconds", device.ErrArgument))
 	}
 
-	dropped, err := d.dropRemains(nameRemains, deletedBefore(time.UnixMilli(ms)))
-	d.reply(r, partition.Reply{Version: int64(dropped), Err: err})
+	names, err := d.findRemains(nameRemains, MaxExpired, deletedBefore(time.UnixMilli(ms)))
+	for _, name := range names {
+		d.values.put(name, nil)
+	}
+	d.reply(r, partition.Reply{Version: int64(len(names)), Err: err})
 	return err
 }

@@ -62,7 +62,7 @@ func (s *Service) Erase(ctx context.Context, deviceID string, by device.Audit) (
 		c.Through = max(c.Through, rows.Newest())
 	}
 
-	registered, err := s.erase(ctx, c, rows, by)
+	registered, err := s.erase(ctx, c, rows, 0, by)
 	if err != nil && !errors.Is(err, deletions.ErrTooMany) {
 		err = fmt.Errorf("the deletion of the history of %s is stored but not complete, and the hub finishes it by itself: %s%.0w",
 			deviceID, err.Error(), device.ErrUnavailable)
@@ -77,12 +77,13 @@ func (s *Service) resumeErasure(ctx context.Context, c corrections.Change) error
 		rows = s.timesOf(ctx, c.Device, c.Through+1)
 	}
 
-	_, err := s.erase(ctx, c, rows, device.Audit{Actor: c.By})
+	// The messages that have arrived since need the periods of the tags that have changed since.
+	_, err := s.erase(ctx, c, rows, c.Through, device.Audit{Actor: c.By})
 	return err
 }
 
-// erase takes the steps 2 to 4, and reports whether the device exists.
-func (s *Service) erase(ctx context.Context, c corrections.Change, rows *deletions.Collector, by device.Audit) (registered bool, _ error) {
+// erase takes the steps 2 to 4, and reports whether the device exists. keepTagsAfter is for [Fleet.Forget].
+func (s *Service) erase(ctx context.Context, c corrections.Change, rows *deletions.Collector, keepTagsAfter int64, by device.Audit) (registered bool, _ error) {
 	err := s.Store.Start(ctx, c, rows, by)
 	if errors.Is(err, deletions.ErrTooMany) {
 		return false, errors.Join(err, s.Store.Drop(ctx, c.ID))
@@ -94,7 +95,7 @@ func (s *Service) erase(ctx context.Context, c corrections.Change, rows *deletio
 		return false, err
 	}
 
-	forgotten, registered, err := s.Fleet.Forget(ctx, c.Device, by)
+	forgotten, registered, err := s.Fleet.Forget(ctx, c.Device, keepTagsAfter, by)
 	if err == nil && registered {
 		err = s.restoreLatest(ctx, c, forgotten)
 	}

@@ -26,6 +26,7 @@ func TestTheLeaderFinishesAnErasureAndKeepsLaterMessages(t *testing.T) {
 	r.voidLast()
 
 	r.forgetErr = errors.New("the partition is moving")
+	erased := r.now.UnixMilli()
 	if _, err := r.Erase(t.Context(), "m1", device.Audit{Actor: "ann"}); !errors.Is(err, device.ErrUnavailable) {
 		t.Fatalf("the erasure gives %v", err)
 	}
@@ -44,6 +45,9 @@ func TestTheLeaderFinishesAnErasureAndKeepsLaterMessages(t *testing.T) {
 	r.must(r.follow(t.Context()))
 	r.wantChanges(0)
 	r.wantLatest(`{"b":2}`)
+	if r.keptTagsAfter != erased {
+		t.Errorf("the changes of tags after %d keep their periods, want %d", r.keptTagsAfter, erased)
+	}
 	if left := r.timesOf(t.Context(), "m1", r.now.UnixMilli()); left.IsEmpty() || r.Health() != nil {
 		t.Errorf("the later message is gone, or the health is %+v", r.Health())
 	}

@@ -33,6 +33,7 @@ type rig struct {
 
 	trouble, forgetErr error
 	audited            []device.SettingChange
+	keptTagsAfter      int64
 
 	markErr error
 	marked  int
@@ -154,7 +155,8 @@ func (f fleet) CorrectLatest(_ context.Context, _ device.Ref, c *latest.Correcti
 	return nil
 }
 
-func (f fleet) Forget(context.Context, string, device.Audit) (time.Time, bool, error) {
+func (f fleet) Forget(_ context.Context, _ string, keepAfter int64, _ device.Audit) (time.Time, bool, error) {
+	f.rig.keptTagsAfter = keepAfter
 	if f.rig.forgetErr == nil {
 		f.rig.latest = nil
 	}

@@ -27,7 +27,7 @@ type Fleet interface {
 	ExpireRemains(ctx context.Context, before time.Time) error
 	Latest(context.Context, device.Ref) (latest.Report, error)
 	CorrectLatest(context.Context, device.Ref, *latest.Correction) error
-	Forget(ctx context.Context, deviceID string, by device.Audit) (at time.Time, exists bool, _ error)
+	Forget(ctx context.Context, deviceID string, keepAfter int64, by device.Audit) (at time.Time, exists bool, _ error)
 }
 
 // Options configure a [Service]. All fields but Recorder, File and Registerer are required.
