@@ -232,14 +232,25 @@ func (r *fileRestore) restoreFile(ctx context.Context, source string, f *manifes
 
 // doWithout gives a file up. Its gap is known by arrival, which a query for the windows of a result topic does not
 // look at. So those windows are computed again, or come into doubt.
+//
+// The first marks survive a crash, after which no request would find the file. But their repair may still meet that
+// file and stop, so the windows are marked again.
 func (r *fileRestore) doWithout(ctx context.Context, source string, f *manifest.File) error {
-	_, err := r.delegate(ctx, flushRequest{GiveUp: &lostFile{Source: source, Name: f.Name}})
-	if err != nil || f.Labels.Labeled == 0 {
+	if err := r.markRowsOf(ctx, source, f); err != nil {
 		return err
 	}
+	if _, err := r.delegate(ctx, flushRequest{GiveUp: &lostFile{Source: source, Name: f.Name}}); err != nil {
+		return err
+	}
+	return r.markRowsOf(ctx, source, f)
+}
 
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), watchTimeout) // a repeated request finds no such file
-	defer cancel()
+// markRowsOf marks the windows of which a file has rows.
+func (r *fileRestore) markRowsOf(ctx context.Context, source string, f *manifest.File) error {
+	if f.Labels.Labeled == 0 {
+		return nil
+	}
+
 	ends := recorder.DeviceSpan{Span: windows.BetweenMillis(f.Labels.FirstEnd, f.Labels.LastEnd)}
 	return r.markWindows(ctx, source, r.p.Past.Now().UnixMilli(), []recorder.DeviceSpan{ends}, reasons.LostFile)
 }
