@@ -12,6 +12,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/history/manifest"
+	"github.com/gemello/gemello/features/history/recorder"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/pause"
@@ -20,6 +21,7 @@ import (
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/persistence/offsetgap"
+	"github.com/gemello/gemello/windows"
 )
 
 const (
@@ -145,24 +147,26 @@ func (c *restoredCopy) place(ctx context.Context, exact bool) error {
 	var placed []string
 	for _, source := range c.sources() {
 		backedUp, _, err := c.files.Load(ctx, source.Name)
-		if err != nil {
+		isLost := manifest.IsLost(err)
+		if err != nil && !isLost {
 			return err
 		}
-		if backedUp == nil {
+		if backedUp == nil && !isLost {
 			continue
 		}
 		placed = append(placed, source.Name)
 
-		isContinued := false
-		if !exact {
-			isContinued, err = c.continueSurvivor(ctx, backedUp)
-		}
-		if err == nil && !isContinued {
-			err = c.replace(ctx, source.Name, backedUp)
-			exact = exact || source.Name == history.Devices // newer results would contradict the backup's readings
+		var isContinued bool
+		if isLost {
+			isContinued, err = c.placeWithoutManifest(ctx, source.Name, exact)
+		} else {
+			isContinued, err = c.placeSource(ctx, backedUp, exact)
 		}
 		if err != nil {
 			return err
+		}
+		if !isContinued && source.Name == history.Devices { // newer results would contradict the backup's readings
+			exact = true
 		}
 	}
 
@@ -170,6 +174,52 @@ func (c *restoredCopy) place(ctx context.Context, exact bool) error {
 		return nil
 	}
 	return c.setOthersAside(ctx, placed)
+}
+
+// placeSource reports whether the history at the location is continued.
+func (c *restoredCopy) placeSource(ctx context.Context, backedUp *manifest.Manifest, exact bool) (isContinued bool, err error) {
+	if !exact {
+		isContinued, err = c.continueSurvivor(ctx, backedUp)
+	}
+	if isContinued || err != nil {
+		return isContinued, err
+	}
+	return false, c.replace(ctx, backedUp.Source, backedUp)
+}
+
+// placeWithoutManifest is like placeSource, for a source of whose manifest the backup has only the name. Nothing tells
+// in which readings a surviving history differs, so all count as changed. If no history is continued, the location gets
+// the damaged manifest, and the owner decides with gemello history restore.
+func (c *restoredCopy) placeWithoutManifest(ctx context.Context, source string, exact bool) (isContinued bool, _ error) {
+	folder := manifest.Folder(source)
+	copies, err := c.files.Files().List(ctx, folder)
+	if err != nil {
+		return false, err
+	}
+	var backedUp manifest.Manifest
+	for _, f := range copies {
+		backedUp.Number = max(backedUp.Number, manifest.NumberOf(strings.TrimPrefix(f.Name, folder)))
+	}
+
+	survivor, _, _ := c.store.Load(ctx, source) // the replacement reports the error
+	isContinued = !exact && survivor != nil && !c.lacksPartOfBackup(survivor, &backedUp)
+	switch {
+	case isContinued && source == history.Devices:
+		return true, appendMarks(ctx, c.p, c.lost.Restored, []recorder.DeviceSpan{{Span: windows.BetweenMillis(0, c.lost.Restored)}})
+	case isContinued:
+		return true, c.announceNewerRows(ctx, source)
+	}
+
+	if err := c.replace(ctx, source, nil); err != nil {
+		return false, err
+	}
+	c.store.Forget(source)
+	for _, f := range copies {
+		if err := copyFile(ctx, c.files.Files(), f.Name, c.location, f.Name); err != nil {
+			return false, err
+		}
+	}
+	return false, nil
 }
 
 func (c *restoredCopy) replace(ctx context.Context, source string, backedUp *manifest.Manifest) error {

@@ -284,6 +284,29 @@ func TestTheAdviceOnLostManifestsWorks(t *testing.T) {
 	}
 }
 
+func TestABackupWithoutItsManifestIsRestoredBesideASeparateHistory(t *testing.T) {
+	slow(t)
+	h := startPastHub(t, t.TempDir())
+	h.backUp()
+	h.importDays(7, 5)
+	h.await("daily", 37)
+	h.backUp()
+	h.Must(t, "history", "correct", "pump", "--at", noonOf(2), "v=3")
+	h.merge()
+	damageObjects(t, h.backups, "history/devices/_manifests/")
+
+	h.restore()
+	h.await("devices", 30)
+	h.await("daily", 30)
+	h.Expect(t, cli.ExitDone, "", "history pump --from 7d --format jsonl", `"v":3`, `"v":7`)
+
+	h.restore("--at", "2")
+	h.awaitOutput("list of the history's files is damaged", "problems")
+	h.Expect(t, cli.ExitDone, "", "history restore "+h.backups, "restored")
+	h.await("devices", 30)
+	h.Expect(t, cli.ExitDone, "", "history pump --from 7d --format jsonl", `!"v":3`, `!"v":7`)
+}
+
 func TestADeletedFolderComesBackFromABackup(t *testing.T) {
 	slow(t)
 	h := startPastHub(t, t.TempDir())

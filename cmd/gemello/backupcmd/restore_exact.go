@@ -326,7 +326,7 @@ func (r *exactRestore) damageText(location string) string {
 	isOfHistory := func(name string) bool { return strings.HasPrefix(name, datadir.HistoryDir+"/") }
 	switch lost := r.lostFiles(); {
 	case slices.ContainsFunc(lost, backupstore.IsManifest):
-		lines = append(lines, fmt.Sprintf("a history cannot be read without its manifest; to take that history from another backup, start the hub and run %s",
+		lines = append(lines, fmt.Sprintf("unless history.location still has a history whose manifest is lost, start the hub and take that history from another backup with %s",
 			shellword.Gemello("history", "restore").Operands(location)))
 	case slices.ContainsFunc(lost, isOfHistory):
 		lines = append(lines, "unless history.location still has those files, queries name the time that they lack; gemello problems says what to do")

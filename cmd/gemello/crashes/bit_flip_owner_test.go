@@ -266,6 +266,9 @@ func (o *owner) follow(said string) bool {
 
 		_, said := o.shell(line)
 		o.t.Logf("%s\n%s", line, said)
+		if strings.Contains(said, "--data is required") {
+			o.t.Errorf("the advice %q does not work as it is printed", line)
+		}
 		if withoutFlag, isDryRun := strings.CutSuffix(line, " --dry-run"); isDryRun {
 			said += withoutFlag
 		}

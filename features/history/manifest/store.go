@@ -158,6 +158,13 @@ func (s *Store) remember(m *Manifest) {
 	}
 }
 
+// Forget drops the manifest that the store has in memory, so that [Store.Republish] cannot bring it back.
+func (s *Store) Forget(source string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.cached, source)
+}
+
 // Publish writes a manifest under its name. The caller must not change the manifest afterwards.
 func (s *Store) Publish(ctx context.Context, m *Manifest) error {
 	data, err := Encode(m)

@@ -70,7 +70,7 @@ func kindOf(c *api.Component) kind {
 // kindOfSingle classifies the components of which a node has only one.
 func kindOfSingle(c *api.Component) (_ kind, ok bool) {
 	if c.Name == "log" && c.State == api.Degraded {
-		return kind{code: "logDamaged", severity: warning.Critical, ofNode: true, action: "stop the node, and run 'gemello log repair'"}, true
+		return kind{code: "logDamaged", severity: warning.Critical, ofNode: true, adviceInCause: true}, true
 	}
 
 	k, ok := map[string]kind{
