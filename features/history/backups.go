@@ -78,7 +78,11 @@ func (e *Exports) BackupFiles(ctx context.Context) (files []backupstore.Source, 
 		pin := k.store.Pin(source.Name)
 		pins = append(pins, pin)
 
+		// A backup without a history that has lost its manifests would pass for whole, and push out those that have it.
 		m, _, err := k.store.Load(ctx, source.Name)
+		if m == nil && err == nil {
+			err = k.store.CheckEmpty(ctx, source.Name, "")
+		}
 		if err != nil {
 			return nil, release, err
 		}

@@ -307,6 +307,22 @@ func TestABackupWithoutItsManifestIsRestoredBesideASeparateHistory(t *testing.T)
 	h.Expect(t, cli.ExitDone, "", "history pump --from 7d --format jsonl", `!"v":3`, `!"v":7`)
 }
 
+func TestNoBackupLeavesOutAHistoryWhoseManifestsAreMissing(t *testing.T) {
+	slow(t)
+	h := startPastHub(t, t.TempDir())
+	h.backUp()
+
+	h.Stop()
+	if err := os.RemoveAll(filepath.Join(h.history, "devices", "_manifests")); err != nil {
+		t.Fatal(err)
+	}
+	h.Node = cmdtest.StartNode(t, h.Data, h.flags...)
+	h.Expect(t, cli.ExitFailed, "", "backup --to "+h.backups, "no manifest", "gemello history restore")
+
+	h.Expect(t, cli.ExitDone, "", "history restore "+h.backups, "restored")
+	h.Must(t, "backup", "--to", h.backups)
+}
+
 func TestADeletedFolderComesBackFromABackup(t *testing.T) {
 	slow(t)
 	h := startPastHub(t, t.TempDir())
