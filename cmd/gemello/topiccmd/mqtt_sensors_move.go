@@ -42,6 +42,9 @@ import (
 //     messages than the export had, as after an import in the meantime. The move then begins again.
 //
 // Only the last step takes anything away, and it is a single change. So the command keeps no state.
+//
+// Between steps 2 and 4, both devices have the readings, and a move back would put the copies beside their originals.
+// So a move first finishes an interrupted move in the other direction.
 
 const (
 	// maxMoveBytes limits an export, which is in memory together with its encoded readings.
@@ -118,6 +121,36 @@ func (m *move) run(ctx context.Context) error {
 }
 
 func (m *move) attempt(ctx context.Context) (out moved, _ error) {
+	back := &move{flags: m.flags, client: m.client, from: m.to, to: m.from}
+	isInterrupted, err := back.isInterrupted(ctx)
+	if isInterrupted {
+		_, err = back.takeSteps(ctx)
+	}
+	if err != nil {
+		return out, err
+	}
+	return m.takeSteps(ctx)
+}
+
+// isInterrupted reports whether an earlier run has made copies that no void has followed.
+func (m *move) isInterrupted(ctx context.Context) (bool, error) {
+	var list editapi.List
+	if err := m.client.Call(ctx, http.MethodGet, "/history/imports", nil, nil, nil, &list); err != nil {
+		return false, err
+	}
+	void, err := m.lastMoveAway(ctx, m.from)
+	if err != nil {
+		return false, err
+	}
+
+	isNewerCopy := func(im *editapi.Listed) bool { return im.Name == m.importName() && im.Time.After(void.Time) }
+	return slices.ContainsFunc(list.Imports, isNewerCopy), nil
+}
+
+// importName is cut as the node would cut it.
+func (m *move) importName() string { return fmt.Sprintf("%.100s", "moved from "+m.from+" to "+m.to) }
+
+func (m *move) takeSteps(ctx context.Context) (out moved, _ error) {
 	// The series comes first. If another run ends this move in between, there is then nothing left to export.
 	series, err := m.series(ctx)
 	if err != nil {
@@ -257,7 +290,7 @@ func (m *move) importLines(ctx context.Context, lines []byte, raw bool, series s
 	}
 
 	result.Filled = untyped // it is no news that these fill no field of a type
-	err = batch.Send("moved from "+m.from, false, result, func(body []byte, done float64) (out editapi.Imported, err error) {
+	err = batch.Send(m.importName(), false, result, func(body []byte, done float64) (out editapi.Imported, err error) {
 		m.flags.App.Progress.Bar(done)
 		err = m.post(ctx, "/history/import", body, &out)
 		return out, err
@@ -275,19 +308,19 @@ func (m *move) series(ctx context.Context) (string, error) {
 
 	// The new device may have given the copies of an earlier run away, and the import would skip their voided rows.
 	ofNew, err := m.lastMoveAway(ctx, m.to)
-	return m.from + " " + ofOld + " " + ofNew + " ", err
+	return m.from + " " + ofOld.ID + " " + ofNew.ID + " ", err
 }
 
-// lastMoveAway returns the ID of the void by which a device has last given its readings away, or "".
-func (m *move) lastMoveAway(ctx context.Context, deviceID string) (id string, _ error) {
+// lastMoveAway returns the void by which a device has last given its readings away, or the zero value.
+func (m *move) lastMoveAway(ctx context.Context, deviceID string) (void amend.Listed, _ error) {
 	var list amend.List
 	err := m.client.Call(ctx, http.MethodGet, "/history/corrections", url.Values{"device": {deviceID}}, nil, nil, &list)
 	for _, c := range list.Corrections {
 		if strings.HasPrefix(c.Reason, movedTo) {
-			id = c.ID
+			void = *c
 		}
 	}
-	return id, err
+	return void, err
 }
 
 // check returns an error unless the new device has a copy of each original.

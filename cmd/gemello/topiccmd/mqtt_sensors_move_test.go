@@ -174,6 +174,27 @@ func TestReadingsMoveBackAndForth(t *testing.T) {
 	}
 }
 
+func TestMovingBackAfterAnInterruptedMoveDoublesNothing(t *testing.T) {
+	h := startSensorHistories(t)
+	h.Must(t, "device", "create", "old")
+	h.Must(t, "device", "create", "wrong")
+	h.add("old", 1, 2)
+
+	h.moveThrough("old", "wrong", func(_ int32, w http.ResponseWriter, r *http.Request, forward http.Handler) {
+		if isCheck := r.URL.Query().Has("to"); isCheck {
+			http.Error(w, "stopped", http.StatusBadRequest)
+			return
+		}
+		forward.ServeHTTP(w, r)
+	})
+	h.want("old", "1 2")
+	h.want("wrong", "1 2")
+
+	h.Must(t, "mqtt", "sensors", "move", "wrong", "old")
+	h.want("old", "1 2")
+	h.want("wrong", "")
+}
+
 func TestAMoveKeepsTheEqualReadingsOfDifferentDevices(t *testing.T) {
 	h := startSensorHistories(t)
 	for _, id := range []string{"a", "b", "c", "all"} {
