@@ -166,7 +166,8 @@ func TestALateErasureKeepsThePeriodsOfLaterChanges(t *testing.T) {
 		}
 
 		repeated := twin
-		if repeated.ForgetTagHistory(3000); repeated.Version != twin.Version {
+		repeated.ForgetTagHistory(3000)
+		if repeated.Version != twin.Version {
 			t.Error("repeating the erasure changes the twin")
 		}
 	}

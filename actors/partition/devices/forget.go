@@ -65,7 +65,8 @@ func (d *Core) forgetTags(key string, through int64) error {
 	}
 
 	n := *doc
-	if n.Twin.ForgetTagHistory(through); n.Twin.Version != doc.Twin.Version {
+	n.Twin.ForgetTagHistory(through)
+	if n.Twin.Version != doc.Twin.Version {
 		d.put(key, &n)
 	}
 	return nil

@@ -56,7 +56,8 @@ func recordEnds(t *testing.T, fs vfs.FS, path string, number uint64) []int {
 	ends := []int{0}
 	for at := 0; at < len(f.raw) && f.intact(at) != nil; at = f.skipPadding(at) {
 		c := f.intact(at)
-		if at += len(c); c.endsRecord() {
+		at += len(c)
+		if c.endsRecord() {
 			ends = append(ends, at)
 		}
 	}
