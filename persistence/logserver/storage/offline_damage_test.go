@@ -13,6 +13,8 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+
+	"github.com/gemello/gemello/internal/dev/soak"
 )
 
 const layeredPartitions = 3
@@ -128,9 +130,14 @@ func TestVerifyAndRepairEndAndTellTheLossAfterOneWrongBit(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	seeds := uint64(12)
+	if soak.On() {
+		seeds = 40
+	}
+
 	sound, written := layeredLog(t)
 	for _, kind := range []string{".sst", ".blob", ".log", "MANIFEST-0", "OPTIONS"} {
-		for seed := range uint64(40) {
+		for seed := range seeds {
 			t.Run(fmt.Sprint(kind, "/", seed), func(t *testing.T) {
 				random := rand.New(rand.NewPCG(seed, 1))
 				o := copyOfLog(t, sound)
