@@ -122,8 +122,12 @@ func (t *Table) Take(n settings.Note, s Sight, switched, now windows.Tick) (pend
 		}
 
 		// The owner may have accepted that rows are missing before the first row. That was for the earlier query.
-		if accepted := t.Entries.Where(doubts.Entry.IsAccepted).Span(); accepted.After > 0 {
+		accepted := t.Entries.Where(doubts.Entry.IsAccepted).Span()
+		if accepted.After > 0 {
 			t.Begin = min(t.Begin, accepted.After)
+		}
+		if ends.IsEmpty() && !n.Pending { // all of its rows may be missing
+			ends = accepted
 		}
 	}
 
