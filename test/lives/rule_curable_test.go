@@ -23,7 +23,7 @@ func (l *life) checkCurable(left []doubt) {
 		}
 
 		// The row is right, but only the owner can say so.
-		if d.row != nil && d.isRight() && d.row.MayLackLateReadings() {
+		if d.row != nil && d.isRight() && (d.row.MayLackLateReadings() || d.row.ReadsUncomputedWindows()) {
 			continue
 		}
 

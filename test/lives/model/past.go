@@ -313,6 +313,27 @@ func (p Past) MayLackLateReadings() bool {
 	return slices.ContainsFunc(p.Events(Restored), hasGap)
 }
 
+// ReadsUncomputedWindows reports whether the owner has accepted windows of the row's writer that a restore had emptied,
+// instead of having them computed. The hub then cannot tell whether those windows lack rows.
+func (p Past) ReadsUncomputedWindows() bool {
+	writer, hasWriter := p.Writer()
+	if !hasWriter {
+		return false
+	}
+
+	return slices.ContainsFunc(p.Events(Restored), func(restore Event) bool {
+		decisions := writer.Events(Accepted, Remedied, Repaired)
+		first := slices.IndexFunc(decisions, func(e Event) bool { return e.IsAfter(restore) })
+		if first < 0 || decisions[first].Kind != Accepted {
+			return false
+		}
+
+		// An accept leaves out the windows that have not ended, and only a range computes an accepted window.
+		hadEnded := WindowOf(p.Pipeline.Input(p.Window).From.Add(1), writer.Pipeline.Window).To.Before(decisions[first].At)
+		return hadEnded && !slices.ContainsFunc(decisions[first:], func(e Event) bool { return e.Kind == Repaired })
+	})
+}
+
 // MayBeStale reports whether some earlier definitions can have given the row these totals, or no row if there
 // are none. It is exact only if the window's readings were punctual and have not changed, and if the pipeline's
 // writer has had only one definition. Otherwise a row can be a mixture, and the answer is true.
