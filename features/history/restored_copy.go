@@ -297,7 +297,10 @@ func (c *restoredCopy) lacksPartOfBackup(survivor, backedUp *manifest.Manifest) 
 	restores := c.restores()
 	isOfOtherBranch := func(g manifest.Gap) bool {
 		isOwn := slices.ContainsFunc(restores, func(own offsetgap.Gap) bool { return own.Restored == g.To })
-		return g.Cause == manifest.LogRestored && !isOwn && g.From < c.lost.BackedUp
+
+		// A log that a backup file has begun does not know the restores before it, but its history does.
+		isInBackup := slices.ContainsFunc(backedUp.Gaps, func(known manifest.Gap) bool { return known.Cause == g.Cause && known.To == g.To })
+		return g.Cause == manifest.LogRestored && !isOwn && !isInBackup && g.From < c.lost.BackedUp
 	}
 
 	hasEnded := survivor.Deleted != backedUp.Deleted || (survivor.Mirror && !backedUp.Mirror)
