@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/partition/marks"
 	"github.com/gemello/gemello/actors/streams/catalog"
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/history/amend"
 	"github.com/gemello/gemello/features/history/corrections"
 	"github.com/gemello/gemello/features/history/recorder"
@@ -69,12 +70,31 @@ func (w *rewriter) fileCorrections(ctx context.Context, devices []string, arrive
 		if !unfiled[string(row.Key)].HasMillis(row.Time) {
 			return row.Readings, nil
 		}
-		return w.Corrected(row)
+		return w.applyListed(row)
 	})
 }
 
-// Corrected implements [pastsql.Rewriter].
+// Corrected implements [pastsql.Rewriter]. It keeps a correction of which a restore has lost the record.
 func (w *rewriter) Corrected(row *history.Row) ([]byte, error) {
+	set, err := w.corrections.Known()
+	if err != nil {
+		return nil, err
+	}
+
+	readings, err := set.Apply(row)
+	if endsCorrection := device.Readings(row.Readings).IsCorrected() && !readings.IsCorrected(); !endsCorrection || err != nil {
+		return readings, err
+	}
+
+	id := string(row.Key)
+	if mayBeUndone := set.Unfiled([]string{id}, windows.AllTime())[id].HasMillis(row.Time); mayBeUndone {
+		return readings, nil
+	}
+	return row.Readings, nil
+}
+
+// applyListed gives a row exactly the corrections that the hub lists.
+func (w *rewriter) applyListed(row *history.Row) ([]byte, error) {
 	set, err := w.corrections.Known()
 	if err != nil {
 		return nil, err

@@ -141,7 +141,7 @@ func (w *rewriter) recorrect(ctx context.Context, arrived windows.Span) error {
 	ignore := func(pastsql.Piece) error { return nil }
 	return w.Rewrite(ctx, pastsql.Rewrite{
 		Arrived: arrived.Common(facts.Rewritten.Span()), Prepare: ignore, Done: ignore,
-		Read: func(row *history.Row, _ int64) ([]byte, error) { return w.Corrected(row) },
+		Read: func(row *history.Row, _ int64) ([]byte, error) { return w.applyListed(row) },
 	})
 }
 
