@@ -70,7 +70,9 @@ func (l *life) mergeTables() (tables map[string]table) {
 func (l *life) queryAllTables() map[string]table {
 	tables := map[string]table{}
 	for name := range l.model.Tables {
-		tables[name] = tableOf(l.queryTable(name, l.allEnds(), onlyStored).Rows)
+		// A window stays open for the pipeline's delay after its end.
+		rows := l.queryTable(name, l.allEnds(), onlyStored).Rows
+		tables[name] = tableOf(slices.DeleteFunc(rows, func(r resultRow) bool { return r.State == "open" }))
 	}
 	return tables
 }
