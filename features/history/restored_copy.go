@@ -300,7 +300,9 @@ func (c *restoredCopy) lacksPartOfBackup(survivor, backedUp *manifest.Manifest) 
 
 		// A log that a backup file has begun does not know the restores before it, but its history does.
 		isInBackup := slices.ContainsFunc(backedUp.Gaps, func(known manifest.Gap) bool { return known.Cause == g.Cause && known.To == g.To })
-		return g.Cause == manifest.LogRestored && !isOwn && !isInBackup && g.From < c.lost.BackedUp
+
+		isOfOtherRestore := g.Cause == manifest.LogRestored && !isOwn && !isInBackup
+		return isOfOtherRestore && g.From < c.lost.BackedUp
 	}
 
 	hasEnded := survivor.Deleted != backedUp.Deleted || (survivor.Mirror && !backedUp.Mirror)

@@ -66,7 +66,8 @@ func (k *knownDamage) share(b *Backup) {
 func IsDispensable(name string) bool {
 	top, _, _ := strings.Cut(name, "/")
 	hasRows := top == "history" && strings.HasSuffix(name, ".parquet")
-	return top == "files" || top == "archive" || hasRows || IsManifest(name)
+	isUploadOrOfSink := top == "files" || top == "archive"
+	return isUploadOrOfSink || hasRows || IsManifest(name)
 }
 
 // IsManifest reports whether a file of the data directory lists the files of a history.

@@ -80,7 +80,7 @@ func (g *grant) Undecided() bool {
 	return now.NeedsClientID() || (now.limit != nil && now.limit.lacksMembers())
 }
 
-// lacksMembers reports whether the group's members are not known yet, or no longer.
+// lacksMembers reports whether the group's members are unknown, because they are still loading or have failed.
 func (l *limit) lacksMembers() bool { return l.members == nil || l.members.Err() != nil }
 
 // limitLocked returns the limit of a grant's client, or nil if the client has none. It lets go of the

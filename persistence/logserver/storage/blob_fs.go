@@ -19,7 +19,7 @@ const blobRewrite vfs.DiskWriteCategory = "pebble-blob-file-rewrite"
 
 func blobName(number uint64) string { return fmt.Sprintf("%06d.blob", number) }
 
-// blobFS finds the damage of a blob file before Pebble does. Pebble panics, also in goroutines of its own, if it
+// blobFS finds the damage of a blob file before Pebble does. Pebble panics, even in its background work, if it
 // finds damage while it opens or rewrites a blob file. It survives the errors of a file system.
 type blobFS struct {
 	vfs.FS
