@@ -59,6 +59,9 @@ type Options struct {
 	Assume bool
 	// Rules is the version of the rules that gives the script its meaning; 0 is the newest.
 	Rules windows.Rules
+	// WholeKeys makes each group of a window with HOLD a meter of its own. It serves a run whose stored state is
+	// divided in that way, until its successor takes over.
+	WholeKeys bool
 	// Finite says that the script reads a range of records that has an end. The script has one result,
 	// and may use aggregates without a window, SELECT DISTINCT, ORDER BY, TOP and LIMIT.
 	Finite bool

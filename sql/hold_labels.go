@@ -54,7 +54,10 @@ func (k keyColumns) add(other keyColumns, isRead bool) {
 
 // splitLabels divides the keys of a resolved query into those that identify a meter, and labels.
 func (u *compilation) splitLabels(q *syntax.Select, all []syntax.Expr) (keys, labels []syntax.Expr) {
-	if q.Hold == nil || len(all) > maxLabelKeys || !followsMeters(q) {
+	if u.o.WholeKeys || len(all) > maxLabelKeys {
+		return all, nil
+	}
+	if q.Hold == nil || !followsMeters(q) {
 		return all, nil
 	}
 

@@ -81,6 +81,9 @@ type Definition struct {
 	// RegroupOver extends Regroup to TIMESTAMP BY … OVER, which the runs of earlier releases leave out.
 	RegroupOver bool `json:"-"`
 
+	// Former is set by the hub for its cores only.
+	Former Former `json:"-"`
+
 	// Assume is for checking a bare script: the functions and reference data that the query uses
 	// are assumed to exist. Such a definition cannot run.
 	Assume bool `json:"-"`
@@ -153,5 +156,5 @@ func (d *Definition) Hash(plan string) [32]byte {
 	if d.Run != 0 {
 		b = binary.AppendUvarint(b, d.Run)
 	}
-	return sha256.Sum256(b)
+	return d.Former.keepID(sha256.Sum256(b))
 }

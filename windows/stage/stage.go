@@ -82,6 +82,8 @@ type Storage struct {
 	Work Work
 	// Remarks receives the values that the stage leaves out. It may be nil.
 	Remarks remark.Reporter
+	// FormerCounters says that Store may have the state of INCREASE in the layout of the releases up to 0.6.
+	FormerCounters bool
 }
 
 // Work counts a unit of work that may emit nothing, such as a row, a timer or a comparison. Every loop

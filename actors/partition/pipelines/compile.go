@@ -23,7 +23,7 @@ func Compile(d *Definition, singlePartition bool) ([]*sql.Query, error) {
 	queries, err := sql.Compile(d.Query, sql.Options{
 		PartitionKey: d.Key, SinglePartition: singlePartition, Regroup: d.Regroup, Inputs: d.Inputs.Map(), Outputs: d.Outputs.Map(),
 		Functions: d.Functions.Map(), References: d.References.Names(), Assume: d.Assume, Messages: d.Messages, Rules: d.Rules,
-		Revises: accepts, RegroupOver: d.RegroupOver, TopicReferences: d.References.OfTopics(),
+		Revises: accepts, RegroupOver: d.RegroupOver, TopicReferences: d.References.OfTopics(), WholeKeys: d.Former.WholeKeys,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("pipeline %q: %w", d.Name, err)

@@ -70,7 +70,7 @@ func (p *pipeline) open() error {
 	for i, n := range p.nodes {
 		s, err := n.newStage(stage.Storage{
 			Prefix: p.nodePrefix(i), Budget: c.o.Budget, Scratch: c.o.Scratch, Store: c.o.State,
-			Unsaved: &c.main().unsavedBytes, Work: p.work, Remarks: n.noteGroup,
+			Unsaved: &c.main().unsavedBytes, Work: p.work, Remarks: n.noteGroup, FormerCounters: p.def.Former.Counters,
 		})
 		if err != nil {
 			return fmt.Errorf("pipeline %q: %w", p.def.Name, err)
