@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/routing"
 	"github.com/gemello/gemello/actors/settings"
 )
@@ -86,12 +85,9 @@ func (n *Node) nameHub(ctx context.Context) (string, error) {
 		if v := values[settings.Hub]; v != nil {
 			return nil, parseHub(v, &hub)
 		}
-		// A new hub has no input that was processed by earlier rules, and no nodes of earlier builds.
-		entries := []settings.Entry{{Key: settings.Hub, Value: own}, settings.RulesEntry(uint32(partition.NewestRules))}
+		// A new hub has no nodes of an earlier release.
+		entries := []settings.Entry{{Key: settings.Hub, Value: own}, settings.RulesEntry(7)}
 		entries = append(entries, settings.AllGateEntries()...)
-		for _, g := range n.options.Gates {
-			entries = append(entries, settings.GateEntry(settings.LevelReady(g.Level)))
-		}
 		entries = append(entries, n.options.NewHubSettings...)
 		return append(entries, settings.NewIDScopeEntry(), routing.InitialEntry()), parseHub(own, &hub)
 	})

@@ -4,16 +4,14 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/host"
-	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/cluster/peers"
 )
 
 // heartbeat is how often the owner of a partition commits, so that others see it alive.
 const heartbeat = time.Second
 
-// formats is the generation of shared formats that this binary reads, which other nodes take for
-// the newest version of the rules that it knows (see upgrade).
-const formats = int(partition.NewestRules)
+// formats is what 0.7 expects of a member.
+const formats = 7
 
 // join makes this process a member of the hub. It is reachable before it has any partition.
 func (n *Node) join(o *host.GroupOptions) error {

@@ -3,7 +3,6 @@ package actors
 import (
 	"context"
 
-	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
 )
 
@@ -26,12 +25,6 @@ func (n *Node) followLatest() {
 	if err != nil {
 		n.logger.Warn("cannot tell whether to keep the latest values of devices; the partitions continue as before", "err", err)
 		return
-	}
-	if n.settings.Has(settings.SnapshotsReady) {
-		n.Registry.ReadNaN()
-	}
-	if n.settings.Has(settings.CorrectionsReady) {
-		n.Registry.ReadTopics()
 	}
 	n.Registry.FollowLatestPeriod(period)
 }

@@ -161,11 +161,10 @@ func (n *Node) start(ctx, feeds context.Context, adopt bool) error {
 	}
 	n.life = host.NewLife(n.options.Node, n.clocks().Stamp)
 	groupOptions := n.options.groupOptions(n.topics, n.life)
-	groupOptions.NumberEvents = func() bool { return n.settings.Has(settings.EventNumbers) }
 	groupOptions.BeforeActions = n.topicsBeforeActions
 	groupOptions.Snapshots = host.SnapshotOptions{
 		Topic: eventlog.SnapshotsTopic(n.options.Hub, n.options.Partitions), Rescue: n.findRescuer,
-		Ready: func() bool { return n.settings.Has(settings.SnapshotsReady) },
+		Ready: func() bool { return true },
 	}
 	if n.options.Peers != nil {
 		if err := n.join(&groupOptions); err != nil {
@@ -193,11 +192,6 @@ func (n *Node) start(ctx, feeds context.Context, adopt bool) error {
 		o.Alive = n.owners.Live
 		o.Orphaned = func(ref device.Ref) { n.devices.ReleaseOrphan(ref) }
 	}
-	o.ProvisioningReady = n.settings.ProvisioningReady
-	o.ActivityReady = func() bool { return n.settings.Has(settings.ActivityReady) }
-	o.BindsPasswords = func() bool { return n.settings.Has(settings.ProtectionsReady) }
-	o.StoresRefusals = n.storesRefusals
-	o.CorrectionsReady = func() bool { return n.settings.Has(settings.CorrectionsReady) }
 	n.Registry = registry.New(o)
 	n.followLatest()
 	n.openPipelines(feeding[1])
@@ -212,7 +206,7 @@ func (n *Node) start(ctx, feeds context.Context, adopt bool) error {
 		Registry: n.Registry, Devices: n, Life: n.life, History: n.options.JobHistory, Now: n.now, Logger: n.logger, Registerer: n.options.Registerer,
 	})
 	n.Campaigns = fleet.NewCampaigns(fleet.CampaignOptions{
-		Registry: n.Registry, Ready: n.UpdatesReady, Rules: n.settings.Rules, History: n.options.JobHistory, Now: n.now, Logger: n.logger, Registerer: n.options.Registerer,
+		Registry: n.Registry, History: n.options.JobHistory, Now: n.now, Logger: n.logger, Registerer: n.options.Registerer,
 	})
 	// Devices cores have no idle clock.
 	n.work.Go(func() error { return feeding[1].Watch(feeds) })

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/actors/outages"
-	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/persistence/backupfile"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -44,8 +43,7 @@ func (r *restorer) writeSettings(ctx context.Context) error {
 	}
 	values := r.settingValues()
 
-	// No node of an earlier build runs on the new log, so its first events are already numbered, and
-	// all features may be used.
+	// No node of an earlier release runs on the new log, so all features may be used.
 	added := settings.AllGateEntries()
 
 	added = append(added, settings.RestoredPartitionsEntry(r.Plan.Partitions), settings.RestoredAtEntry(r.Now))
@@ -59,7 +57,7 @@ func (r *restorer) writeSettings(ctx context.Context) error {
 		added = append(added, outages.Restored(values[settings.Outages], r.header.Created, r.Now))
 	}
 
-	raised, err := settings.RaisedRules(values[settings.Rules], uint32(partition.NewestRules))
+	raised, err := settings.RaisedRules(values[settings.Rules], 7)
 	if err != nil {
 		return fmt.Errorf("%w: %w", backupfile.ErrCorrupt, err)
 	}

@@ -19,9 +19,7 @@ import (
 // CampaignOptions configure Campaigns. All but Registerer are required.
 type CampaignOptions struct {
 	Registry *registry.Registry
-	Ready    func() bool            // whether all nodes of the hub support campaigns
-	Rules    func() (uint32, error) // the version of the rules that all nodes know
-	History  time.Duration          // how long a campaign is kept after its end
+	History  time.Duration // how long a campaign is kept after its end
 	Now      func() time.Time
 
 	Logger     *slog.Logger

@@ -14,9 +14,6 @@ import (
 // The partitions of a backup are not from exactly the same moment, so a restored hub can have offers of
 // a campaign that is missing from the backup. Without a runner, those offers would stay open for ever.
 func (cs *Campaigns) salvageParts(ctx context.Context) error {
-	if !cs.o.Ready() {
-		return nil
-	}
 	for _, p := range partitionsWhere(cs.o.Registry, func(p int32) bool { return !cs.salvaged[p] && cs.o.Registry.Owns(p) }) {
 		if err := cs.salvagePartition(ctx, p); err != nil {
 			return err

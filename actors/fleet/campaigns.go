@@ -15,7 +15,6 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/campaign"
 	"github.com/gemello/gemello/device/query"
-	"github.com/gemello/gemello/windows"
 )
 
 const (
@@ -47,9 +46,6 @@ func (cs *Campaigns) Create(ctx context.Context, c campaign.Campaign, a device.A
 	} else if q.From != query.Devices {
 		return CampaignView{}, fmt.Errorf("%w: the campaign's target condition selects from %s, but a campaign can update only devices", device.ErrArgument, q.From)
 	}
-	if err := cs.checkConfirm(&c); err != nil {
-		return CampaignView{}, err
-	}
 	created, err := cs.add(ctx, &c, a)
 	if err != nil {
 		return CampaignView{}, err
@@ -75,24 +71,8 @@ func (cs *Campaigns) add(ctx context.Context, c *campaign.Campaign, a device.Aud
 	return cs.appendAction(ctx, c.ID, campaign.ActionCreate, c, devices.AuditHeaders(a)...)
 }
 
-// checkConfirm refuses a confirmation condition during a rolling upgrade. A build without
-// windows.Rules4 would ignore the condition, and count every success.
-func (cs *Campaigns) checkConfirm(c *campaign.Campaign) error {
-	if c.Confirm == "" {
-		return nil
-	}
-	rules, err := cs.o.Rules()
-	if err == nil && windows.Rules(rules) < windows.Rules4 {
-		return fmt.Errorf("%w: not all nodes of the hub support campaigns with confirmation conditions yet; upgrade every node, then try again", campaign.ErrState)
-	}
-	return err
-}
-
 // checkRoom returns an error if the hub cannot take a new campaign.
 func (cs *Campaigns) checkRoom(ctx context.Context, added *campaign.Campaign) error {
-	if !cs.o.Ready() {
-		return fmt.Errorf("%w: not all nodes of the hub support campaigns yet; upgrade every node, then try again", campaign.ErrState)
-	}
 	all, err := cs.campaignsOf(ctx, nil)
 	if err != nil {
 		return err
@@ -248,18 +228,12 @@ func (cs *Campaigns) Using(ctx context.Context, name, version string) (string, e
 
 // Offer returns the latest offer that a device has had, or nil if there is none.
 func (cs *Campaigns) Offer(ctx context.Context, deviceID string) (*campaign.Offer, error) {
-	if !cs.o.Ready() {
-		return nil, nil
-	}
 	return registry.ReadDevice(ctx, cs.o.Registry, deviceID, getOffer{deviceID})
 }
 
 // Answer applies a device's feedback, and reports whether anything changed. Feedback that is repeated or
 // that belongs to an earlier offer changes nothing and is no error.
 func (cs *Campaigns) Answer(ctx context.Context, deviceID string, a campaign.Answer) (changed bool, err error) {
-	if !cs.o.Ready() {
-		return false, nil
-	}
 	body, err := json.Marshal(a)
 	if err != nil {
 		return false, err
@@ -268,10 +242,8 @@ func (cs *Campaigns) Answer(ctx context.Context, deviceID string, a campaign.Ans
 	return reply.Changed, err
 }
 
-func (cs *Campaigns) read(ctx context.Context, id string) (c *campaign.Campaign, err error) {
-	if cs.o.Ready() {
-		c, err = registry.ReadDevice(ctx, cs.o.Registry, campaign.Key(id), getCampaign{id})
-	}
+func (cs *Campaigns) read(ctx context.Context, id string) (*campaign.Campaign, error) {
+	c, err := registry.ReadDevice(ctx, cs.o.Registry, campaign.Key(id), getCampaign{id})
 	if err == nil && c == nil {
 		err = fmt.Errorf("%w: %s", campaign.ErrNotFound, id)
 	}
@@ -296,9 +268,6 @@ func newView(c *campaign.Campaign, parts []campaign.Part, now time.Time) Campaig
 
 // campaignsOf returns the campaigns of some partitions, or of all if which is nil, the newest first.
 func (cs *Campaigns) campaignsOf(ctx context.Context, which func(partition int32) bool) ([]campaign.Campaign, error) {
-	if !cs.o.Ready() { // there are none, and older nodes would not understand the request
-		return nil, nil
-	}
 	all, err := listAll(ctx, cs.o.Registry, partitionsWhere(cs.o.Registry, which), func(after *campaign.Campaign) registry.Request[[]campaign.Campaign] {
 		return getCampaigns{after.ID, listPage}
 	})
@@ -320,9 +289,6 @@ func (cs *Campaigns) appendOrder(ctx context.Context, id string, p int32, action
 }
 
 func (cs *Campaigns) call(ctx context.Context, kind, key, id, action string, body any, h []partition.Header) (partition.Reply, error) {
-	if !cs.o.Ready() { // older nodes would not understand the record
-		return partition.Reply{}, fmt.Errorf("%w: %s", campaign.ErrNotFound, id)
-	}
 	value, err := json.Marshal(body)
 	if err != nil {
 		return partition.Reply{}, err

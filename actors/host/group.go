@@ -41,8 +41,6 @@ type GroupOptions struct {
 	Memory         MemoryOptions
 	Snapshots      SnapshotOptions
 
-	// NumberEvents reports whether devices cores may begin to give sequence numbers to their events.
-	NumberEvents func() bool
 	// BeforeActions returns the result topics whose rows lead to actions, each with the time before
 	// which its queries' input is replayed history. Such a row says so if it was computed from old
 	// input. The caller must not change the map. nil: there are no such topics.

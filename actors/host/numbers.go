@@ -35,10 +35,6 @@ const (
 // skip after an abort, a crash or a change of owner. The core could not count by itself: it does
 // not route the input that it replays, and its store may be lost.
 //
-// Builds without sequence numbers must not write to a numbered partition, because readers would
-// not receive their records. So a numbering begins only when all nodes of the hub support it, and
-// it raises the version of the checkpoint, which those builds reject.
-//
 // Each commit has its own copy, which only the committing goroutine changes. The term takes the
 // copy back if the commit succeeds.
 type eventNumbers struct {
@@ -52,17 +48,15 @@ func (t *term) prepareNumbers(ctx context.Context, c *commit) error {
 	if t.Kind != KindDevices || !c.effects.Writes(t.group.Topics.Events) {
 		return nil
 	}
-	if !n.prepared && (n.numbering != nil || t.group.NumberEvents()) {
+	if !n.prepared {
 		numbering, err := t.fittingNumbering(ctx, n.numbering)
 		if err != nil {
 			return fmt.Errorf("cannot determine the next Event Hubs sequence number of partition %d in topic %s: %w", t.Partition, t.group.Topics.Events, err)
 		}
 		n.numbering, n.prepared = numbering, true
 	}
-	if n.numbering != nil {
-		own := *n.numbering // earlier checkpoints share the original
-		n.numbering = &own
-	}
+	own := *n.numbering // earlier checkpoints share the original
+	n.numbering = &own
 	return nil
 }
 

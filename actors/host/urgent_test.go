@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/persistence/eventlog"
 )
 
 var toValves = Urgency{Topics: map[string]bool{"valves": true}}
@@ -48,7 +49,7 @@ func TestUrgentCommitsFallOnTheirTicksWhateverTheLoad(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := newSteadyWriter(c.source, c.urgency)
 				s.term.Kind, s.disk = c.kind, c.disk
-				s.term.group.NumberEvents = func() bool { return false }
+				s.term.numbers = eventNumbers{numbering: &eventlog.Numbering{}, prepared: true} // there is no log to ask
 				go func() { _ = s.term.loop(t.Context()) }()
 				pause.For(t.Context(), time.Microsecond) // so that no record comes at a tick
 				s.send(t, c.topic, 2*time.Millisecond, time.Second)

@@ -11,17 +11,9 @@ import (
 	"github.com/gemello/gemello/windows"
 )
 
-// followUpgrade lets a core write activity records once all nodes can read them.
-func (reg *Registry) followUpgrade(d *devices.Core) {
-	if ready := reg.options.ActivityReady; ready == nil || ready() {
-		d.DeferActivity()
-	}
-}
-
 // saveActivity saves the last activity of the devices whose turn has come.
 func (h *devicesHooks) saveActivity(d *devices.Core) {
 	reg := h.registry
-	reg.followUpgrade(d)
 	if err := d.SaveActivity(reg.StampTick()-d.ActivityDelay(h.partition), reg.hosts[h.partition].InputStart()); err != nil {
 		reg.logger.Warn("cannot save the last activity of devices; trying again", "partition", h.partition, "err", err)
 	}

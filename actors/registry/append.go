@@ -31,10 +31,8 @@ func (reg *Registry) Submit(ctx context.Context, kind, deviceID string, body []b
 	}
 	r := ControlRecord(reg.topics.DeviceLog, kind, deviceID, body, headers)
 	r.Headers = append(r.Headers, eventlog.Header{Key: device.HeaderRequest, Value: []byte(request)})
-	if reg.storesRefusals() {
-		r.Headers = append(r.Headers, eventlog.Header{Key: device.HeaderRefusalList, Value: []byte(devices.RefusalListOf(headers))})
-	}
-	if mayChangeTags(kind) && reg.KeepsTagHistory() {
+	r.Headers = append(r.Headers, eventlog.Header{Key: device.HeaderRefusalList, Value: []byte(devices.RefusalListOf(headers))})
+	if mayChangeTags(kind) {
 		r.Headers = append(r.Headers, eventlog.Header{Key: device.HeaderTagHistory, Value: []byte("true")})
 	}
 	reg.append(ctx, r, func(err error) {

@@ -15,8 +15,6 @@ const maxExpiryTimes = 8
 // ChangeCertificate issues, uses or revokes a device's certificates, or lifts a revocation, and returns
 // the device afterwards. Lifting the block of a deleted device returns the zero entry. The errors are
 // those of [device.CertificateChange.Apply], and device.ErrNotFound.
-//
-// The caller must make sure that all nodes know these records (actors.Node.IdentityReady).
 func (reg *Registry) ChangeCertificate(ctx context.Context, c device.CertificateChange) (device.Entry, error) {
 	if err := c.Validate(); err != nil {
 		return device.Entry{}, err

@@ -33,7 +33,6 @@ func (c *devicesCore) Checkpoint(cp *recovery.Checkpoint) {
 // Check has nothing to compare, because a devices core has no windows. It takes over the state of the
 // twin history, which a replay does not write, and learns which activity is saved.
 func (c *devicesCore) Check(cp *recovery.Checkpoint) (err error) {
-	c.registry.followUpgrade(c.Core)
 	if err := c.SavedBelow(cp.RewindOffset); err != nil {
 		return err
 	}
@@ -75,7 +74,7 @@ func (h *devicesHooks) Restore(ctx context.Context, r host.Restoring) (host.Core
 // end its twin history or its latest values.
 func (h *devicesHooks) Differs(c host.Core) bool {
 	return c.(*devicesCore).RoutesHash() != h.registry.router.Plan().Hash() || h.switchesHistory(c.(*devicesCore)) ||
-		c.(*devicesCore).LatestPeriod() < h.registry.wantedLatestPeriod() || h.registry.hasNewerLatestRules(c.(*devicesCore).Core)
+		c.(*devicesCore).LatestPeriod() < h.registry.wantedLatestPeriod() || hasNewerLatestRules(c.(*devicesCore).Core)
 }
 
 // Change switches the core to the node's routing plan, and starts or ends its twin history and its
@@ -90,7 +89,7 @@ func (h *devicesHooks) Change(c host.Core) (bool, error) {
 	if switched {
 		h.Noted(c) // live queries must drop the discarded values, even if no record follows
 	}
-	upgraded := h.registry.upgradeLatestRules(c.(*devicesCore).Core)
+	upgraded := upgradeLatestRules(c.(*devicesCore).Core)
 	return routes || history || switched || upgraded, err
 }
 
@@ -159,7 +158,7 @@ func (reg *Registry) restoreDevices(ctx context.Context, p int32, r host.Restori
 		return nil, 0, err
 	}
 	c := &devicesCore{Core: d, registry: reg}
-	reg.followUpgrade(d)
+	d.DeferActivity()
 	plan := reg.router.Plan()
 	routes := plan.Hash() // a new core has no earlier plan to switch from
 	if r.Checkpoint != nil {
@@ -178,7 +177,7 @@ func (reg *Registry) restoreDevices(ctx context.Context, p int32, r host.Restori
 	if r.Checkpoint == nil {
 		d.Skip(offsets.Start)
 		d.SwitchLatest(reg.wantedLatestPeriod()) // a new core needs no barrier
-		reg.upgradeLatestRules(d)
+		upgradeLatestRules(d)
 		return c, offsets.Start, nil
 	}
 	if err := reg.rebuildDevices(ctx, p, r, d); err != nil {

@@ -3,7 +3,6 @@ package registry
 import (
 	"context"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -26,31 +25,13 @@ func (reg *Registry) FollowLatestPeriod(p latest.Period) {
 	}
 }
 
-// ReadNaN makes the cores call [devices.Core.ReadNaN]. All nodes must be able to replay that switch.
-func (reg *Registry) ReadNaN() { reg.allow(&reg.readsNaN) }
-
-// ReadTopics is like ReadNaN for [devices.Core.ReadTopics].
-func (reg *Registry) ReadTopics() { reg.allow(&reg.readsTopics) }
-
-func (reg *Registry) allow(rule *atomic.Bool) {
-	if !rule.Swap(true) {
-		for _, h := range reg.hosts {
-			h.Tell()
-		}
-	}
-}
-
 // hasNewerLatestRules reports whether upgradeLatestRules would change a core.
-func (reg *Registry) hasNewerLatestRules(d *devices.Core) bool {
-	nan := reg.readsNaN.Load() && d.SkipsNaN()
-	topics := reg.readsTopics.Load() && d.SkipsTopics()
-	return nan || topics
-}
+func hasNewerLatestRules(d *devices.Core) bool { return d.SkipsNaN() || d.SkipsTopics() }
 
-// upgradeLatestRules switches a core to the rules for latest values that all nodes know, and reports whether that is new.
-func (reg *Registry) upgradeLatestRules(d *devices.Core) bool {
-	nan := reg.readsNaN.Load() && d.ReadNaN()
-	topics := reg.readsTopics.Load() && d.ReadTopics()
+// upgradeLatestRules switches a core to the present rules for latest values, and reports whether that is new.
+func upgradeLatestRules(d *devices.Core) bool {
+	nan := d.ReadNaN()
+	topics := d.ReadTopics()
 	return nan || topics
 }
 

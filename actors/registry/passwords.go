@@ -14,11 +14,8 @@ import (
 // Every caller that stores such a document, or appends it to the device log, calls it first.
 // The other documents supply missing addresses; see [password.Seal].
 func (reg *Registry) SealPasswords(document []byte, others ...[]byte) ([]byte, error) {
-	switch o := &reg.options; {
-	case o.Sealer == nil || len(document) == 0:
+	if reg.options.Sealer == nil || len(document) == 0 {
 		return document, nil
-	case o.BindsPasswords != nil && !o.BindsPasswords():
-		return password.SealUnbound(o.Sealer, document)
 	}
 	return password.Seal(reg.options.Sealer, document, others...)
 }

@@ -13,8 +13,6 @@ type Judge interface {
 	Drivers
 	// Freshness returns the present time and the limits of the present types.
 	Freshness() query.Freshness
-	// Upgraded reports whether all nodes can read a query with [query.Query.Freshness].
-	Upgraded() bool
 }
 
 // judge returns nil if the node runs without the feature for device types.
@@ -36,7 +34,7 @@ func (reg *Registry) Freshness() query.Freshness {
 // WithFreshness returns a query whose rows have the state of their latest values, if q asks for that state.
 func (reg *Registry) WithFreshness(q *query.Query) *query.Query {
 	j := reg.judge()
-	if !q.Present || !q.ReadsLatest() || j == nil || !j.Upgraded() {
+	if !q.Present || !q.ReadsLatest() || j == nil {
 		return q
 	}
 	judged := *q

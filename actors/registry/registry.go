@@ -43,18 +43,8 @@ type Options struct {
 	Registerer prometheus.Registerer // nil: metrics are kept but not exposed
 	// Orphaned, if not nil, is called for each device that stayed away after its process had died.
 	Orphaned func(device.Ref)
-	// ProvisioningReady reports whether all nodes can read a device's origin and initial twin; nil: they can.
-	ProvisioningReady func() bool
-	// StoresRefusals reports whether all nodes store why they refuse a request; nil: they do.
-	StoresRefusals func() bool
-	// CorrectionsReady reports whether all nodes read the history of tags; nil: they do.
-	CorrectionsReady func() bool
-	// ActivityReady reports whether all nodes read activity records; nil: they do.
-	ActivityReady func() bool
 	// Sealer seals the registry passwords of edge deployments; nil: they are stored as they are.
 	Sealer *credential.Sealer
-	// BindsPasswords reports whether all nodes can open a password that is bound to its registry; nil: they can.
-	BindsPasswords func() bool
 }
 
 // Router says where messages of devices go.
@@ -97,12 +87,9 @@ type Registry struct {
 	filesNext    atomic.Int32          // likewise of ReceiveFile
 	sessionSeq   atomic.Uint64         // number of the newest session
 
-	drivers          atomic.Pointer[Drivers]
-	identityChanged  atomic.Pointer[func(context.Context, device.Ref)]
-	latestPeriod     atomic.Uint32 // the latest.Period that the cores should be in
-	readsNaN         atomic.Bool   // see ReadNaN
-	readsTopics      atomic.Bool   // see ReadTopics
-	allStoreRefusals atomic.Bool   // Options.StoresRefusals has reported true
+	drivers         atomic.Pointer[Drivers]
+	identityChanged atomic.Pointer[func(context.Context, device.Ref)]
+	latestPeriod    atomic.Uint32 // the latest.Period that the cores should be in
 
 	feedbackWaits, fileWaits *noticeWaits
 	noticesReady             []noticesReady // by partition

@@ -10,11 +10,6 @@ import (
 	"github.com/gemello/gemello/internal/fanout"
 )
 
-// KeepsTagHistory reports whether all nodes can read the history of tags.
-func (reg *Registry) KeepsTagHistory() bool {
-	return reg.options.CorrectionsReady == nil || reg.options.CorrectionsReady()
-}
-
 // mayChangeTags reports whether records of a kind need [device.HeaderTagHistory].
 func mayChangeTags(kind string) bool {
 	return kind == device.KindTwin || kind == device.KindJobStep || kind == device.KindDelete
@@ -22,10 +17,6 @@ func mayChangeTags(kind string) bool {
 
 // Remains returns the binary twin with the earlier tags of a deleted device or module, or nil.
 func (reg *Registry) Remains(ctx context.Context, ref device.Ref) ([]byte, error) {
-	if !reg.KeepsTagHistory() { // an older node would not know the request
-		return nil, nil
-	}
-
 	encoded, err := Ask(ctx, reg, reg.PartitionOf(ref.Device), getRemains{ref})
 	if len(encoded) == 0 {
 		return nil, err
@@ -35,10 +26,6 @@ func (reg *Registry) Remains(ctx context.Context, ref device.Ref) ([]byte, error
 
 // ExpireRemains deletes the tags of the devices that were deleted before a time.
 func (reg *Registry) ExpireRemains(ctx context.Context, before time.Time) error {
-	if !reg.KeepsTagHistory() {
-		return nil
-	}
-
 	body := strconv.AppendInt(nil, before.UnixMilli(), 10)
 	headers := devices.AuditHeaders(device.Audit{Actor: "hub"})
 

@@ -9,7 +9,6 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/device/enrollment"
 	"github.com/gemello/gemello/internal/fanout"
 )
 
@@ -53,10 +52,6 @@ func (reg *Registry) Twin(ctx context.Context, ref device.Ref) (device.Document,
 // PutIdentity creates or updates a device or module by the rules of
 // device.Change; device.ErrScope refuses a scope that no edge device has.
 func (reg *Registry) PutIdentity(ctx context.Context, c device.Change) (device.Entry, error) {
-	// A node of an earlier release would refuse the record, and so end up with another state.
-	if ready := reg.options.ProvisioningReady; (c.Wanted.Origin != nil || len(c.Twin) > 0) && ready != nil && !ready() {
-		return device.Entry{}, enrollment.ErrClusterNotReady
-	}
 	if err := reg.checkScopes(ctx, &c.Wanted); err != nil {
 		return device.Entry{}, err
 	}

@@ -39,14 +39,6 @@ func (q getVerdicts) Serve(c *devices.Core) (verdicts []device.Verdict, err erro
 	return verdicts, nil
 }
 
-// storesRefusals reports whether every node that may apply a request stores its refusal.
-func (reg *Registry) storesRefusals() bool {
-	if !reg.allStoreRefusals.Load() && (reg.options.StoresRefusals == nil || reg.options.StoresRefusals()) {
-		reg.allStoreRefusals.Store(true) // an upgrade is never undone
-	}
-	return reg.allStoreRefusals.Load()
-}
-
 // Verdicts returns, by offset, whether the hub accepted requests of a partition. The requests must be
 // in the order of their offsets. A verdict that cannot be found out stays unknown.
 func (reg *Registry) Verdicts(ctx context.Context, p int32, requests []device.LoggedRequest) map[int64]device.Verdict {
