@@ -39,6 +39,8 @@ jobs:
           check-latest: true
           # A release must not contain anything that another workflow has cached.
           cache: false
+      - name: Check that the time zone rules are IANA's newest
+        run: go run ./deploy/packaging -check-zones https://data.iana.org/time-zones/tzdb/version
       - name: Build the archives and packages
         run: make package VERSION="$TAG"
       # The images are not compressed, because Podman 4.3 (Debian 12) fails to load them with gzip.

@@ -30,6 +30,8 @@ func run(args []string) error {
 	version := fs.String("version", "", "version such as v1.2.3; empty: the one that Go finds in git")
 	ldflags := fs.String("ldflags", "-s -w", "flags of the linker")
 	pgo := fs.String("pgo", "off", "CPU profile that guides the compiler, or off")
+	zones := fs.String("update-zones", "", "build nothing, but take new time zone rules from this directory of compiled zones")
+	newest := fs.String("check-zones", "", "build nothing, but check that the time zone rules have the version that this URL names")
 	fs.Usage = func() {
 		fmt.Fprintln(fs.Output(), "usage, at the top of the source: go run ./deploy/packaging [flags] OS/ARCH …")
 		fs.PrintDefaults()
@@ -37,9 +39,16 @@ func run(args []string) error {
 	if err := fs.Parse(args); err != nil {
 		return err
 	}
-	if fs.NArg() == 0 {
+
+	switch {
+	case *zones != "":
+		return updateZones(zonesFile, os.DirFS(*zones))
+	case *newest != "":
+		return checkZones(*newest)
+	case fs.NArg() == 0:
 		return errors.New("name the systems to build for, such as linux/amd64")
 	}
+
 	if err := os.RemoveAll(*out); err != nil {
 		return err
 	}

@@ -34,7 +34,7 @@ func TestLengthsOfWindowsWhenClocksChange(t *testing.T) {
 		{"Asia/Kathmandu", 60, 60, 0, "2026-01-01T00:00:00+05:45", []windows.Tick{60}},
 		{"Australia/Lord_Howe", 60, 60, 0, "2026-04-05T01:00:00+11:00", []windows.Tick{60, 90, 60}},
 		{"Australia/Lord_Howe", 60, 60, 0, "2026-10-04T01:00:00+10:30", []windows.Tick{60, 60, 30, 60}},
-		{"America/Havana", 720, 720, 0, "2026-11-01T00:00:00-04:00", []windows.Tick{720, 780, 720}},
+		{"America/Havana", 720, 720, 0, "2025-11-02T00:00:00-04:00", []windows.Tick{720, 780, 720}},
 		{"Pacific/Apia", 480, 480, 360, "2011-12-29T22:00:00-10:00", []windows.Tick{480, 480, 480}},
 	} {
 		w := localWindow(t, c.zone, c.size, c.hop, c.offset)

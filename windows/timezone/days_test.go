@@ -33,7 +33,7 @@ func TestLocalDaysFollowTheClocks(t *testing.T) {
 		{"25 hours", "Europe/Rome", "2026-10-24T22:00:01Z", "2026-10-24T22:00:00Z", "2026-10-25T23:00:00Z"},
 		{"midnight ends the day", "Europe/Rome", "2026-10-25T23:00:00Z", "2026-10-24T22:00:00Z", "2026-10-25T23:00:00Z"},
 		{"midnight is skipped", "America/Sao_Paulo", "2018-11-04T03:00:01Z", "2018-11-04T03:00:00Z", "2018-11-05T02:00:00Z"},
-		{"midnight comes twice", "America/Havana", "2026-11-01T05:00:00Z", "2026-11-01T04:00:00Z", "2026-11-02T05:00:00Z"},
+		{"midnight comes twice", "America/Havana", "2025-11-02T05:00:00Z", "2025-11-02T04:00:00Z", "2025-11-03T05:00:00Z"},
 		{"a day is skipped", "Pacific/Apia", "2011-12-30T10:00:00Z", "2011-12-29T10:00:00Z", "2011-12-30T10:00:00Z"},
 		{"after a skipped day", "Pacific/Apia", "2011-12-30T10:00:01Z", "2011-12-30T10:00:00Z", "2011-12-31T10:00:00Z"},
 	} {

@@ -1,9 +1,7 @@
 package timezone
 
 import (
-	"archive/zip"
 	_ "embed"
-	"io"
 	"slices"
 	"strings"
 	"sync"
@@ -12,12 +10,8 @@ import (
 	"github.com/gemello/gemello/windows"
 )
 
-var (
-	//go:embed zoneinfo.zip
-	database string
-	//go:embed windows_names.txt
-	windowsNames string
-)
+//go:embed windows_names.txt
+var windowsNames string
 
 // longestName is more than the length of any zone's name.
 const longestName = 64
@@ -53,16 +47,11 @@ type entry struct {
 	load func() Zone
 }
 
-// index has the zones by their names in lower case. An error in the embedded files is a fault of
-// the build, which the tests detect by loading every zone.
+// index has the zones by their names in lower case.
 var index = sync.OnceValue(func() map[string]*entry {
-	archive := must(zip.NewReader(strings.NewReader(database), int64(len(database))))
-	zones := make(map[string]*entry, len(archive.File))
-	for _, file := range archive.File {
-		zones[strings.ToLower(file.Name)] = &entry{file.Name, sync.OnceValue(func() Zone {
-			rules := must(io.ReadAll(must(file.Open())))
-			return Zone{must(time.LoadLocationFromTZData(file.Name, rules))}
-		})}
+	zones := map[string]*entry{}
+	for name, load := range releases()[Version()] {
+		zones[strings.ToLower(name)] = &entry{name, load}
 	}
 	for line := range strings.Lines(windowsNames) {
 		if name, iana, ok := strings.Cut(strings.TrimSpace(line), " = "); ok {
@@ -71,10 +60,3 @@ var index = sync.OnceValue(func() map[string]*entry {
 	}
 	return zones
 })
-
-func must[T any](v T, err error) T {
-	if err != nil {
-		panic("timezone: cannot read the embedded time zone database: " + err.Error())
-	}
-	return v
-}

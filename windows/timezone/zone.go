@@ -10,6 +10,12 @@ import (
 // reading.
 type Zone struct{ location *time.Location }
 
+// Parse returns the zone of a compiled zone file.
+func Parse(name string, file []byte) (Zone, error) {
+	location, err := time.LoadLocationFromTZData(name, file)
+	return Zone{location}, err
+}
+
 // offset returns how far the zone's clocks are ahead of UTC at a point in time.
 func (z Zone) offset(utc windows.Tick) windows.Tick {
 	_, seconds := utc.Time().In(z.location).Zone()
