@@ -1,8 +1,6 @@
 package actors
 
 import (
-	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -10,23 +8,8 @@ import (
 
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/partition/devices"
-	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams/catalog"
 )
-
-// ActionsReady returns an error while a node of the hub may run a build that cannot drop repeated
-// actions.
-func (n *Node) ActionsReady() error {
-	if n.owners != nil {
-		if old := n.fleetView().below(levelSinks); len(old) > 0 {
-			return fmt.Errorf("sinks that perform device actions cannot be used while nodes run an earlier build of gemello; upgrade or stop these nodes: %s", strings.Join(old, ", "))
-		}
-	}
-	if !n.settings.Has(settings.SinksReady) {
-		return errors.New(`actions cannot be used until all nodes of the hub are known to be upgraded; "gemello pipeline list" and the log name the nodes that the hub waits for`)
-	}
-	return nil
-}
 
 // FedByTwinChanges reports whether changes of twins can lead to rows in a topic that an action
 // sink reads.

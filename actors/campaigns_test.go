@@ -38,7 +38,7 @@ func (h *campaignNode) restart(history time.Duration) {
 	h.startWith(func(o *actors.Options) { o.Registerer, o.JobHistory = h.metrics, history })
 	h.eventually("all partitions", func() bool {
 		_, err := h.node.Jobs(h.t.Context(), "", "", "", 1)
-		return err == nil && h.node.UpdatesReady()
+		return err == nil
 	})
 }
 
@@ -131,7 +131,7 @@ func TestTheRunnerCarriesOutCampaigns(t *testing.T) {
 	// Create leaves the picking of devices to the runner after five seconds, so its clock is stopped.
 	now := time.Now()
 	creator := fleet.NewCampaigns(fleet.CampaignOptions{
-		Registry: h.node.Registry, Ready: h.node.UpdatesReady, Now: func() time.Time { return now }, Logger: slog.New(slog.DiscardHandler),
+		Registry: h.node.Registry, Now: func() time.Time { return now }, Logger: slog.New(slog.DiscardHandler),
 	})
 	if v := h.must(creator.Create(ctx, c, by)); v.Campaign.Total() != 12 {
 		t.Errorf("the new campaign has %d devices", v.Campaign.Total())
@@ -182,7 +182,7 @@ func TestTheRunnerCarriesOutCampaigns(t *testing.T) {
 	// Get reads the clock between the campaign and its parts, which is where the pause falls.
 	pause := sync.OnceFunc(func() { h.must(h.node.Campaigns.Pause(ctx, "b", by)) })
 	reader := fleet.NewCampaigns(fleet.CampaignOptions{
-		Registry: h.node.Registry, Ready: h.node.UpdatesReady, Now: func() time.Time { pause(); return time.Now() },
+		Registry: h.node.Registry, Now: func() time.Time { pause(); return time.Now() },
 	})
 	if v := h.must(reader.Get(ctx, "b")); v.Campaign.Status != campaign.Paused {
 		t.Errorf("the campaign is %s, but its parts are %s", v.Campaign.Status, v.Parts[0].Status)

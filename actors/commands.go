@@ -8,13 +8,12 @@ import (
 )
 
 // TopicsReady returns why the hub cannot send messages and method calls on MQTT topics, or nil. The
-// error wraps device.ErrArgument, or device.ErrUnavailable during a rolling upgrade: an earlier build
-// would ignore the topic.
+// error wraps device.ErrArgument.
 func (n *Node) TopicsReady() error {
 	if !n.options.GenericMQTT {
 		return fmt.Errorf("%w: cannot send to a device on a custom MQTT topic, because such topics are turned off; set mqtt.broker: true on all nodes, or mqtt.generic: true if you need no broker", device.ErrArgument)
 	}
-	return n.MQTTReady("messages and method calls with an MQTT topic")
+	return nil
 }
 
 // SendCommand is [registry.Registry.SendCommand], and also returns the errors of [Node.TopicsReady] and

@@ -12,8 +12,6 @@ import (
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/partition/devices"
-	"github.com/gemello/gemello/actors/settings"
-	"github.com/gemello/gemello/cluster/peers"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -221,9 +219,8 @@ func TestSequenceNumbersRestartWithARecreatedTopic(t *testing.T) {
 	r.numberedFromZero(10)
 }
 
-// While a node of an earlier build may own a partition, no partition is numbered. Afterwards the
-// numbers continue from the old offsets, whichever nodes and standby copies take the partitions over.
-func TestSequenceNumbersBeginAfterARollingUpgrade(t *testing.T) {
+// The numbers continue whichever nodes and standby copies take the partitions over.
+func TestSequenceNumbersContinueOnAnotherNode(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
@@ -232,14 +229,6 @@ func TestSequenceNumbersBeginAfterARollingUpgrade(t *testing.T) {
 	s := hubtest.NewCluster(t)
 	s.Standbys = 1
 	h := &harness{t: t, log: s.Log}
-	h.putSetting(settings.Entry{Key: settings.Hub, Value: []byte(`{"id":"07"}`)}) // as a release names a hub
-	read := func() *settings.Settings {
-		all, err := settings.Open(t.Context(), h.log, "hub.settings")
-		if err != nil {
-			t.Fatal(err)
-		}
-		return all
-	}
 	created := 0
 	create := func(through string) map[int32][]eventRecord {
 		for range each {
@@ -248,29 +237,21 @@ func TestSequenceNumbersBeginAfterARollingUpgrade(t *testing.T) {
 		}
 		return h.eventRecords(created)
 	}
-	dir := t.TempDir()
-	s.Announce = func(m *peers.Member) { m.Formats, m.Numbers = 1, false }
-	s.Start("old", dir)
-	s.Announce = nil
-	h.waitFor("the old node's address", func() bool { return len(read().AdvertisedProcesses(time.Now())) == 1 })
-	s.Start("new", t.TempDir())
-	old := create("new")
 
-	s.Stop("old")
-	s.Start("old", dir)
-	h.waitFor("the end of the upgrade", func() bool {
-		return s.Nodes["old"].Setting(settings.EventNumbers) != nil && s.Nodes["new"].Setting(settings.EventNumbers) != nil
-	})
-	create("new")
-	s.Stop("new")
-	for p, records := range create("old") {
-		next := int64(0)
+	dir := t.TempDir()
+	s.Start("a", dir)
+	s.Start("b", t.TempDir())
+	create("b")
+
+	s.Stop("a")
+	s.Start("a", dir)
+	create("b")
+
+	s.Stop("b")
+	for p, records := range create("a") {
 		for i, e := range records {
-			if i < len(old[p]) && e.number != -1 || i >= len(old[p]) && e.number != next {
-				t.Fatalf("partition %d had %d records before the upgrade, and now has %v", p, len(old[p]), records)
-			}
-			if next++; e.number < 0 {
-				next = e.offset + 1
+			if e.number != int64(i) {
+				t.Fatalf("partition %d has the records %v", p, records)
 			}
 		}
 	}

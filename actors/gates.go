@@ -39,13 +39,7 @@ const (
 )
 
 // levelOf returns the level of a member's build.
-func levelOf(m peers.Member) int {
-	flags := []bool{m.Numbers, m.Sinks, m.Graphs, m.Provisions, m.Edge, m.Updates, m.Activity, m.Latest, m.Alarms, m.MQTT, m.Identity}
-	if missing := slices.Index(flags, false); missing >= 0 {
-		return missing
-	}
-	return max(m.Level, levelIdentity)
-}
+func levelOf(m peers.Member) int { return m.Level }
 
 // Gate keeps a feature off during a rolling upgrade; see [Node.CheckLevel].
 type Gate struct {
@@ -176,23 +170,7 @@ func (n *Node) level() int {
 	return level
 }
 
-// UpdatesReady reports whether all nodes of the hub understand the records of update campaigns.
-func (n *Node) UpdatesReady() bool { return n.settings.Has(settings.UpdatesReady) }
-
-// MQTTReady returns an error that wraps device.ErrUnavailable while a node of the hub may run a build
-// without standard MQTT. what names the refused feature, such as "MQTT sinks".
-func (n *Node) MQTTReady(what string) error { return n.CheckLevel(LevelMQTT, what) }
-
-// IdentityReady is like [Node.MQTTReady] for issued certificates, device groups and single sign-on.
-func (n *Node) IdentityReady(what string) error { return n.CheckLevel(levelIdentity, what) }
-
-// schemasReady is like [Node.MQTTReady] for Avro and schema registries.
-func (n *Node) schemasReady(what string) error {
-	if n.options.SchemasLevel == 0 {
-		return nil
-	}
-	return n.CheckLevel(n.options.SchemasLevel, what)
-}
+func (n *Node) schemasReady(string) error { return nil }
 
 // CheckLevel returns an error that wraps device.ErrUnavailable if the gate of a level is closed, or if a
 // node of a lower level has joined since. what names the refused feature.

@@ -10,9 +10,6 @@ import (
 // heartbeat is how often the owner of a partition commits, so that others see it alive.
 const heartbeat = time.Second
 
-// formats is what 0.7 expects of a member.
-const formats = 7
-
 // join makes this process a member of the hub. It is reachable before it has any partition.
 func (n *Node) join(o *host.GroupOptions) error {
 	id, _, err := n.hubIDs()
@@ -24,7 +21,7 @@ func (n *Node) join(o *host.GroupOptions) error {
 	n.backlogs.dropped = func() { n.CountRefused() }
 	n.peers, err = n.options.Peers(PeerNeeds{
 		Hub:   id,
-		Self:  peers.Member{Process: n.life, Node: n.options.Node, Weight: n.options.Weight, Zone: n.options.Zone, Formats: formats, Level: n.level(), Reports: true, Numbers: true, Sinks: true, Graphs: true, Provisions: true, Edge: true, Updates: true, Activity: true, Latest: true, Alarms: true, MQTT: true, Identity: true, Broker: n.options.Broker},
+		Self:  peers.Member{Process: n.life, Node: n.options.Node, Weight: n.options.Weight, Zone: n.options.Zone, Formats: peers.ReleasedFormats, Level: n.level()},
 		Known: func() []string { return n.settings.Advertised(n.now()) },
 		Handle: func(in *peers.Incoming) {
 			<-ready

@@ -7,9 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/hub/hubtest"
 )
 
@@ -104,25 +102,6 @@ func TestTheSettingDiscardsLatestValues(t *testing.T) {
 	h.loseStores()
 	h.start()
 	h.wantLatest("without stores", want)
-}
-
-func TestOrderByWaitsForTheUpgrade(t *testing.T) {
-	h := newHarness(t)
-	h.start()
-	defer h.stop()
-	if err := h.node.Runner.Settings.Put(t.Context(), settings.Entry{Key: settings.LatestReady}); err != nil {
-		t.Fatal(err)
-	}
-	q, err := query.Parse(latestOfAll)
-	if err == nil {
-		_, err = h.node.Query(t.Context(), q, query.Cursor{}, 1)
-	}
-	if !errors.Is(err, device.ErrArgument) || !strings.Contains(err.Error(), "upgraded") {
-		t.Errorf("got %v", err)
-	}
-	if period, err := h.node.Runner.Settings.LatestPeriod(); period != 0 || err != nil {
-		t.Errorf("the period is %d during the upgrade: %v", period, err)
-	}
 }
 
 func TestConfigurationsRefuseLatestValues(t *testing.T) {

@@ -31,16 +31,13 @@ func (n *Node) leadView() lead.View {
 // viewOfMembers returns the part of a view that follows from the members and the owner of partition 0.
 func viewOfMembers(members []peers.Member, self, owner string) (v lead.View) {
 	for _, m := range members {
-		if levelOf(m) < levelLeases {
-			v.Mixed = true
-		} else if m.Process == owner {
+		if m.Process == owner {
 			v.HasChair = true
 		}
 		if m.Process == self {
 			v.Unfit = m.Leaving || m.Full || m.NoLog || m.Weight == 0
 		}
 	}
-	v.Mixed = v.Mixed || owner != "" && !v.HasChair
 	return v
 }
 
@@ -68,27 +65,4 @@ func (n *Node) ProcessRuns(process string) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.table.Live(process) || o.table.Heard(process)
-}
-
-// StandsInForBroker implements [lead.Job.StandsIn] for the MQTT broker of a node in a cluster. If the owner
-// of partition 0 has no broker, a build without leases expects the first node by name that has one to lead.
-func (n *Node) StandsInForBroker() bool {
-	owner, _ := n.owners.ownerNow(0)
-	_, aside := n.SteppedAside()
-	return !aside && standInLeader(n.peers.View().Members, owner) == n.life
-}
-
-// standInLeader returns the process that leads the broker in place of an owner without a broker, or "".
-func standInLeader(members []peers.Member, owner string) (leader string) {
-	needed := false
-	for _, m := range members {
-		needed = needed || m.Process == owner && !m.Broker
-		if m.Broker && !m.Leaving && !m.NoLog && (leader == "" || m.Process < leader) {
-			leader = m.Process
-		}
-	}
-	if !needed {
-		return ""
-	}
-	return leader
 }

@@ -21,6 +21,13 @@ func (n *Node) Leave() error {
 	return n.peers.Update(func(m *peers.Member) { m.Leaving = true })
 }
 
+// IsLeaving reports whether [Node.Leave] has been called.
+func (n *Node) IsLeaving() bool {
+	return n.peers != nil && slices.ContainsFunc(n.peers.View().Members, func(m peers.Member) bool {
+		return m.Process == n.life && m.Leaving
+	})
+}
+
 // SetFull tells the other processes whether the disk of this one is full. While it is, they
 // take over its partitions, as soon as they have copies.
 func (n *Node) SetFull(full bool) error {

@@ -8,7 +8,6 @@ import (
 
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/outages"
-	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/internal/fanout"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -22,7 +21,7 @@ const listenEvery = time.Second
 func (n *Node) openOutages(ctx context.Context) error {
 	o := outages.Options{
 		Settings: n.settings, Gap: outages.LeastGap, Now: func() time.Time { return n.clocks().Stamp }, Logger: n.logger,
-		Wanted: func() bool { return n.settings.Has(settings.SnapshotsReady) && n.hasUserActors() },
+		Wanted: n.hasUserActors,
 	}
 	if n.owners == nil && n.options.Heartbeat > 0 {
 		o.Gap += 2 * n.options.CommitEvery // the heartbeat of a resting core can wait for so long

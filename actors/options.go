@@ -63,9 +63,7 @@ type Options struct {
 	// Sealer seals the registry passwords of edge deployments; nil: they are stored as they are.
 	Sealer *credential.Sealer
 	// Network connects to schema registries; nil: none can be used.
-	// SchemasLevel is the level of their gate; 0: they have none.
-	Network      schemastore.Network
-	SchemasLevel int
+	Network schemastore.Network
 
 	Hub  string // prefix of topics and transactional ids
 	Data string // directory of the stores
@@ -122,8 +120,6 @@ type Options struct {
 	Gates []Gate
 	// OwnedTopics are the topics of features, which the node backs up.
 	OwnedTopics []backup.OwnedTopic
-	// Broker says that the node runs the MQTT broker.
-	Broker bool
 	// GenericMQTT allows commands and method calls on MQTT topics other than Azure's.
 	GenericMQTT bool
 	// NoLatestValues keeps the latest values of devices off, whatever the hub's setting says.

@@ -9,14 +9,14 @@ import (
 	"github.com/gemello/gemello/device"
 )
 
-// findRescuer implements host.SnapshotOptions.Rescue. Placement knows nothing about stores, so in a rolling
-// upgrade a partition can pass from the only node with its state to a node that has never had that state.
+// findRescuer implements host.SnapshotOptions.Rescue. Placement knows nothing about stores, so
+// a partition can pass from the only node with its state to a node that has never had that state.
 func (n *Node) findRescuer(ctx context.Context, h *host.Host, inputStart int64) (node string, err error) {
 	if n.peers == nil {
 		return "", nil
 	}
 	for _, m := range n.peers.View().Members {
-		if m.Process == n.life || levelOf(m) < LevelSnapshots {
+		if m.Process == n.life {
 			continue
 		}
 		takes, askErr := n.askToRescue(ctx, m.Process, h, inputStart)

@@ -66,7 +66,7 @@ func newOwners(n *Node, p Peers) *owners {
 		node: n, peers: p, start: n.now(), free: make(chan struct{}, 1), reached: make([]int64, n.options.Partitions),
 		seen: map[string]time.Time{}, changed: make(chan struct{}), leaving: map[int32]bool{},
 	}
-	self := placement.Member{Process: n.life, Node: n.options.Node, Weight: n.options.Weight, Zone: n.options.Zone, Reports: true}
+	self := placement.Member{Process: n.life, Node: n.options.Node, Weight: n.options.Weight, Zone: n.options.Zone}
 	o.table = placement.NewTable(self, n.options.Partitions, n.options.Standbys, 0)
 	return o
 }
@@ -223,7 +223,7 @@ func (o *owners) setMembers(v peers.View) {
 	list := make([]placement.Member, len(v.Members))
 	for i, m := range v.Members {
 		list[i] = placement.Member{
-			Process: m.Process, Node: m.Node, Zone: m.Zone, Weight: m.Weight, Leaving: m.Leaving, Full: m.Full, Reports: m.Reports, NoLog: m.NoLog,
+			Process: m.Process, Node: m.Node, Zone: m.Zone, Weight: m.Weight, Leaving: m.Leaving, Full: m.Full, NoLog: m.NoLog,
 		}
 	}
 	var gone bool

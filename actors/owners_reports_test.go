@@ -25,7 +25,7 @@ func TestAReportHasTheBytesOfItsPage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := placement.Report{Process: "a-1", Node: "a", Weight: 1, Aside: true, Reaches: []string{"b-1", "c-1"}, Next: []int32{2, 5}, Legacy: map[string]int{"c-1": 2}}
+	want := placement.Report{Process: "a-1", Node: "a", Weight: 1, Aside: true, Reaches: []string{"b-1", "c-1"}, Next: []int32{2, 5}}
 	text, err := json.Marshal(want)
 	if err != nil {
 		t.Fatal(err)

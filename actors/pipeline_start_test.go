@@ -1,16 +1,10 @@
 package actors_test
 
 import (
-	"fmt"
-	"os"
-	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
-	"github.com/gemello/gemello/actors/settings"
-	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/actors/streams/change"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -130,98 +124,4 @@ func TestApplySaysWhereAPipelineOverATopicStarts(t *testing.T) {
 	h.sendNumbers("tele", 4, 4)
 	h.wantNumbers("second", 4, 4)
 	wantStart(t, h.applyAndAwait("third", "SELECT n INTO third FROM missing"), change.StartUnknown)
-}
-
-// unfinishUpgrade makes a single node behave as if another node ran the previous build, until it
-// starts again.
-func (h *harness) unfinishUpgrade() {
-	h.t.Helper()
-	if err := h.node.Runner.Settings.Put(h.t.Context(), settings.Entry{Key: settings.GraphsReady}); err != nil {
-		h.t.Fatal(err)
-	}
-}
-
-func TestNewFeaturesOfPipelinesWaitForTheUpgrade(t *testing.T) {
-	t.Parallel()
-	h := newHarness(t)
-	h.start()
-	defer h.stop()
-	h.unfinishUpgrade()
-	h.applyAndAwait("p", "SELECT n INTO p FROM devices")
-	wantStart(t, h.applyAndAwait("p", "SELECT n INTO p FROM devices WHERE n > 0"), change.StartGoesOn)
-	for feature, c := range map[string]struct {
-		how change.How
-		def pipelines.Definition
-	}{
-		"a start in the past":   {change.How{FromStart: true}, pipelines.Definition{Query: "SELECT n INTO q FROM devices"}},
-		"LAG":                   {def: pipelines.Definition{Query: "SELECT LAG(n) OVER (LIMIT DURATION(second, 5)) AS m INTO q FROM devices"}},
-		"the setting functions": {def: pipelines.Definition{Query: "SELECT n INTO q FROM devices", Functions: `{"f":"function main() {}"}`}},
-	} {
-		c.def.Name, c.def.Early = "q", pipelines.DefaultEarly
-		if _, err := h.node.ApplyAs(t.Context(), device.Audit{}, c.how, c.def); err == nil || !strings.Contains(err.Error(), feature+" cannot be used until all nodes are upgraded") {
-			t.Errorf("%s: got %v", feature, err)
-		}
-	}
-}
-
-func TestAPipelineThatIsSuspendedDuringAnUpgradeCountsWhatItSkips(t *testing.T) {
-	skipSlow(t)
-	t.Parallel()
-	h := newHarness(t)
-	h.start()
-	h.unfinishUpgrade()
-	const log, query = "hub.device-log", "SELECT n INTO rows FROM devices"
-	h.applyAndAwait("p", query)
-	figures := func(s *streams.Status) string {
-		var lag, skipped int64
-		for _, p := range s.Partitions {
-			lag, skipped = lag+p.Lag, skipped+p.Skipped.Total
-		}
-		return fmt.Sprintf("%s, lag %d, skipped %d", s.State, lag, skipped)
-	}
-	await := func(want string) {
-		t.Helper()
-		h.eventually(want, func() bool {
-			s, _, err := h.node.Pipeline(t.Context(), "p")
-			return err == nil && figures(&s) == want
-		})
-	}
-	suspend := func(first, last int) {
-		t.Helper()
-		if err := h.log.DeleteTopics(t.Context(), "rows"); err != nil {
-			t.Fatal(err)
-		}
-		h.sendNumbers(log, first, last)
-	}
-	suspend(1, 5)
-	await("suspended, lag 5, skipped 5")
-	h.applyAndAwait("other", "SELECT n INTO other FROM devices") // its audit record is no message
-	h.sendNumbers(log, 6, 7)
-	await("suspended, lag 7, skipped 7")
-
-	again := h.applyAndAwait("p", query)
-	if !slices.ContainsFunc(again.Remarks(), func(r string) bool { return strings.HasPrefix(r, "skipped 7 records") }) {
-		t.Errorf("apply says %q", again.Remarks())
-	}
-	h.sendNumbers(log, 8, 8)
-	h.wantNumbers("rows", 8, 8)
-	await("running, lag 0, skipped 7")
-
-	h.stop()
-	// The count is in the log, where another node would find it too.
-	if err := os.Rename(filepath.Join(h.dir, "cores"), filepath.Join(t.TempDir(), "lost")); err != nil {
-		t.Fatal(err)
-	}
-	h.start()
-	defer h.stop()
-	await("running, lag 0, skipped 7")
-
-	// The upgrade is complete, so the pipeline now keeps its position. That is the position of its last
-	// commit, so a row must first commit the records that the node has written at its start.
-	h.sendNumbers(log, 9, 9)
-	h.wantNumbers("rows", 8, 9)
-	suspend(10, 11)
-	await("suspended, lag 2, skipped 7")
-	h.applyAndAwait("p", query)
-	h.wantNumbers("rows", 10, 11)
 }

@@ -21,7 +21,7 @@ func (n *Node) openPipelines(feed *host.Feed) {
 	o := &n.options
 	schemas := schemastore.New(n.ctx, schemastore.Options{
 		Settings: n.settings, Log: o.Log, Sealer: o.Sealer, Network: o.Network,
-		Upgraded: n.schemasReady, Now: n.now, Registerer: o.Registerer,
+		Now: n.now, Registerer: o.Registerer,
 	})
 	routing := func() *devices.RoutingPlan { return n.Router.Plan() } // the router is built later
 

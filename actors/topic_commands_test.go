@@ -1,19 +1,15 @@
 package actors_test
 
 import (
-	"errors"
 	"testing"
 	"time"
 
-	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/deviceactor"
 	"github.com/gemello/gemello/actors/registry"
-	"github.com/gemello/gemello/cluster/peers"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/internal/mqtttopic"
-	"github.com/gemello/gemello/persistence/logtest"
 )
 
 // plug is a session that takes method calls on MQTT topics.
@@ -38,7 +34,6 @@ func TestTopicsReachADeviceOnAnotherNode(t *testing.T) {
 		owner, gateway = "b", s.Nodes["a"]
 	}
 	s.Put(gateway, ref.Device)
-	hubtest.Eventually(t, "the end of the upgrade", func() bool { return gateway.TopicsReady() == nil })
 	p, session := plug{newPhone(), make(chan ingest.TopicRequest, 8)}, newSession(gateway, 0)
 	if err := gateway.Attach(t.Context(), ref, deviceactor.Attachment{ID: session, Client: checked{p, anyCredential}}); err != nil {
 		t.Fatal(err)
@@ -100,27 +95,6 @@ func TestTopicsReachADeviceOnAnotherNode(t *testing.T) {
 	queue, err := gateway.QueuedCommands(t.Context(), ref)
 	if err != nil || len(queue) != 2 || queue[0].Deliveries+queue[1].Deliveries != 0 || queue[0].Waits != "" || queue[1].Waits == "" {
 		t.Errorf("the queue is %+v, %v", queue, err)
-	}
-}
-
-func TestTopicsAreRefusedWhileAnEarlierBuildRuns(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow: runs in make test-all")
-	}
-	t.Parallel()
-	log, server := logtest.Start(t, logtest.Options{Remote: true})
-	s := &hubtest.Cluster{T: t, Addr: server.Addr(), Log: log, Nodes: map[string]*actors.Node{}}
-	s.Announce = func(m *peers.Member) { m.MQTT = m.Node != "old" }
-	s.StartTogether("old", "new")
-	n, c := s.Nodes["new"], device.NewCommand{DeviceID: "d", Topic: "c"}
-	_, sent := n.SendCommand(t.Context(), c)
-	_, called := n.InvokeMethod(t.Context(), c.Ref(), device.MethodCall{Topic: "c", ResponseTopic: "r"})
-	_, created := n.CreateJob(t.Context(), device.Job{ID: "j", Type: device.JobMethod, Method: []byte(`{"mqttTopic":"c","mqttResponseTopic":"r"}`)}, device.Audit{})
-	acted := n.Act(t.Context(), &device.Action{Kind: device.KindCommand, Ref: c.Ref(), Command: c})
-	for what, err := range map[string]error{"message": sent, "method": called, "job": created, "action": acted} {
-		if !errors.Is(err, device.ErrUnavailable) {
-			t.Errorf("%s: %v", what, err)
-		}
 	}
 }
 

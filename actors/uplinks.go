@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/pause"
 )
@@ -32,9 +31,6 @@ const (
 // ShareUplinks lets other processes end the uplinks of this process. It is called before the first
 // uplink is accepted.
 func (n *Node) ShareUplinks(end EndUplinks) { n.endUplinks.Store(&end) }
-
-// EdgeReady reports whether all nodes of the hub understand the records of gateways' batches.
-func (n *Node) EdgeReady() bool { return n.settings.Has(settings.EdgeReady) }
 
 func (n *Node) endUplinksHere(ctx context.Context, m *endUplinks) *uplinksEnded {
 	ctx, cancel := context.WithTimeout(ctx, uplinkWait)

@@ -107,9 +107,6 @@ func (a *Admin) operationsOf(u users.User) []string {
 			}
 		}
 	}
-	if a.o.Resources.CheckDryRuns() != nil { // the console makes dry runs only if it has this operation
-		names = slices.DeleteFunc(names, func(name string) bool { return name == "get_resource" })
-	}
 	slices.Sort(names)
 	return slices.Compact(names)
 }

@@ -27,7 +27,7 @@ func (n *nodeServers) newBlobJobs() *transfer.Jobs {
 	return transfer.New(transfer.Options{
 		Settings: n.node, Containers: jobContainers{n.files.Containers()}, Sealer: n.sealer,
 		Registry: api.NewMover(api.MoverOptions{
-			Hub: api.NonAdminHub{Hub: n.node, Revoked: n.node.Revoked}, Moves: n.node, Configurations: n.node, Sealer: n.sealer, Trouble: n.disk.Trouble,
+			Hub: api.NonAdminHub{Hub: n.node, Revoked: n.node.Blocked}, Moves: n.node, Configurations: n.node, Sealer: n.sealer, Trouble: n.disk.Trouble,
 		}),
 		Mine: func() bool { return n.node.Owns(n.node.PartitionOf(blobJobsKey)) },
 		Now:  n.Env.Clock.Now, Logger: n.Env.Logger,

@@ -14,7 +14,6 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/hub/admission"
-	"github.com/gemello/gemello/hub/claims"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/figures"
 	"github.com/gemello/gemello/hub/memory"
@@ -92,9 +91,9 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 		Topics: TopicOptions(cfg), OwnedTopics: owned,
 		Routing: routingLimits(&cfg.Routing), Commands: cfg.Commands.Rules(), Webhooks: routing.WebhookOptions{Sender: routeadmin.WebhookSender{Poster: poster, Sealer: sealer}},
 		GenericMQTT: cfg.MQTT.AcceptsGeneric() && !env.IsGateway(),
-		Network:     webhook.Network{Private: cfg.Routing.PrivateWebhooks, Sockets: env.Network}, SchemasLevel: claims.SchemasLevel,
-		Sealer: sealer, Logger: env.Logger, Registerer: registry, Trouble: disk.Trouble,
-		Pools: env.Pools, FlushRecords: env.FlushRecords, NewTerm: env.NewTerm, NoLatestValues: env.IsGateway(), Broker: cfg.MQTT.Broker,
+		Network:     webhook.Network{Private: cfg.Routing.PrivateWebhooks, Sockets: env.Network},
+		Sealer:      sealer, Logger: env.Logger, Registerer: registry, Trouble: disk.Trouble,
+		Pools: env.Pools, FlushRecords: env.FlushRecords, NewTerm: env.NewTerm, NoLatestValues: env.IsGateway(),
 	})
 	if env.Rehearsal {
 		cores.Webhooks.Sender = nil

@@ -3,14 +3,12 @@ package hub
 import (
 	"context"
 
-	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/api/resourceapi"
 )
 
 // openResources collects the kinds of resources of the node and its features.
 func (n *nodeServers) openResources() {
 	n.resources = resourceapi.Catalog{Settings: n.node.SharedSettings(), Clustered: n.cfg.Cluster.Listen != ""}
-	n.resources.Upgraded = func() error { return n.node.CheckLevel(actors.LevelSnapshots, "folders and dry runs") }
 	n.resources.Sources = append(n.coreResources(), n.pipelineResources()...)
 	for _, h := range n.features {
 		n.resources.Sources = append(n.resources.Sources, h.Resources...)

@@ -81,7 +81,7 @@ func (n *nodeServers) openProtocols(in *intake) {
 		Pools: n.Env.Pools, HandshakeData: n.Env.Listeners.HandshakeData, Gate: n.Env.Listeners.Gate,
 		Limits: mqtt.Limits{Handshakes: handshakes, BufferBytes: int(n.memory.Shares.MQTTRouter)}, Refused: n.refusals.Note, HeldUntil: n.node.HeldUntil,
 		Generic: n.cfg.MQTT.AcceptsGeneric(), PasswordsWithoutTLS: n.cfg.MQTT.PasswordsWithoutTLS, WrapValues: n.cfg.MQTT.WrapValues,
-		Broker: n.features.broker(), MaxMessage: MQTTLimit(n.cfg, n.node), AcceptsUser: acceptsUser,
+		Broker: n.features.broker(), MaxMessage: MQTTLimit(n.cfg), AcceptsUser: acceptsUser,
 		// The clients of a shared login are devices, but have the topics of a user.
 		Logins: n.features.logins(), AcceptsLogin: func(a netip.Addr) bool { return acceptsUser(a) && in.access.Accepts(a) }})
 	o := amqp.Options{Hub: n.role.Devices, Registrar: n.role.Registrar, Verify: n.role.Verify, VerifyShared: in.access.VerifyShared,

@@ -63,7 +63,7 @@ func (n *nodeServers) sharedPort(in *intake, health api.Health) (http.Handler, e
 // service is the interface that the SDKs of services know.
 func (n *nodeServers) service(limiter *admission.Limiter, filters *ipFilters) (*api.Service, error) {
 	return api.NewService(api.ServiceOptions{
-		Hub:     api.NonAdminHub{Hub: n.node, Revoked: n.node.Revoked},
+		Hub:     api.NonAdminHub{Hub: n.node, Revoked: n.node.Blocked},
 		Methods: n.node, Commands: n.node, Files: n.node, Jobs: n.node, BlobJobs: n.blobJobs, Configurations: n.node,
 		Queries: n.node, Live: liveQueries{n.node}, Routes: n.features.serviceRoutes,
 		Policies: n.policies, Sealer: n.sealer, Hostnames: n.cfg.Hostnames, Skew: admission.ClockSkew,
@@ -86,7 +86,7 @@ func (n *nodeServers) admin(ctx context.Context, filters *ipFilters, health api.
 		Backups: backupAdapter{n}, Pipelines: n.pipelines, Schemas: n.node.Catalog.Schemas, ActorStates: pipelineadmin.ActorStates{Node: n.node},
 		References: pipelineadmin.References{Node: n.node}, TopicManager: n.topicManager(), Resources: n.resources,
 		Groups: n.groups, GroupDevices: n.node, SensorGateways: n.node.Sensors(), SensorMoves: n.features.sensorMoves(), Tags: n.groupTags, UserWarnings: n.userWarnings,
-		Routes: n.features.adminRoutes, KeySource: n.features.keySource, Revoked: n.node.Revoked, IsGateway: n.Env.IsGateway(),
+		Routes: n.features.adminRoutes, KeySource: n.features.keySource, Revoked: n.node.Blocked, IsGateway: n.Env.IsGateway(),
 		Routing:    routeadmin.Routing{Node: n.node, Log: n.log, Hub: n.cfg.Hub, Sealer: n.sealer, Private: n.cfg.Routing.PrivateWebhooks},
 		Topics:     n.settledTopics(),
 		Exports:    n.exporter(),

@@ -45,9 +45,8 @@ func deliverOnce(t *testing.T, o sinks.WorkerOptions, want ...int) {
 func TestASinkContinuesAfterItsGroupHasExpired(t *testing.T) {
 	onBothLogs(t, func(t *testing.T, log sinktest.Env) {
 		for name, change := range map[string]func(*sinks.WorkerOptions){
-			"upgrading": func(*sinks.WorkerOptions) {},
-			"upgraded":  func(o *sinks.WorkerOptions) { o.Upgraded = func() bool { return true } },
-			"route":     func(o *sinks.WorkerOptions) { o.ID = "" },
+			"sink":  func(*sinks.WorkerOptions) {},
+			"route": func(o *sinks.WorkerOptions) { o.ID = "" },
 		} {
 			t.Run(name, func(t *testing.T) {
 				env := log.ForHub(t, name)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -59,15 +58,11 @@ const (
 	trailPrefix = "sink/2 "
 )
 
-// never is the value of fingerprintsFrom until all nodes are upgraded, so that no record has a fingerprint.
-const never = math.MaxInt64
-
-func (w *Worker) upgraded() bool { return w.o.Upgraded != nil && w.o.Upgraded() }
-
 // owner names the topic and the sink in the metadata. The group's name does not tell whether an offset
 // was committed for an earlier sink or an earlier topic of the same name.
 func (w *Worker) owner() string { return fmt.Sprintf("%x %s", w.topic.ID, w.o.ID) }
 
+// plainMetadata is the metadata of an offset that a release without trails has committed.
 func (w *Worker) plainMetadata() string {
 	if w.o.ID == "" {
 		return ""
@@ -77,9 +72,6 @@ func (w *Worker) plainMetadata() string {
 
 // positionLocked returns what the worker commits for the partition.
 func (p *partition) positionLocked() eventlog.GroupOffset {
-	if p.fingerprintsFrom == never {
-		return eventlog.GroupOffset{Offset: p.delivered, Metadata: p.w.plainMetadata()}
-	}
 	return eventlog.GroupOffset{Offset: p.delivered, Metadata: fmt.Sprintf("%s%s %d %s", trailPrefix, p.w.owner(), p.fingerprintsFrom, p.trail)}
 }
 
@@ -96,23 +88,6 @@ func (p *partition) adopt(c eventlog.GroupOffset, end int64) bool {
 	}
 	// An offset without a prefix was set with a Kafka tool, and is respected.
 	return c.Offset <= end && !strings.HasPrefix(c.Metadata, plainPrefix) && !strings.HasPrefix(c.Metadata, trailPrefix)
-}
-
-// beginFingerprints gives fingerprints to the records that are written after the last node was upgraded.
-func (w *Worker) beginFingerprints(ctx context.Context, partitions []*partition) error {
-	for _, p := range partitions {
-		if p.fingerprinted(never-1) || !w.upgraded() {
-			continue
-		}
-		end, err := w.o.Log.PartitionEnd(ctx, w.o.Topic, p.number)
-		if err != nil {
-			return err
-		}
-		w.mu.Lock()
-		p.fingerprintsFrom = max(end, p.trail.Next)
-		w.mu.Unlock()
-	}
-	return nil
 }
 
 // load returns partitions at the offsets of the consumer group, or else at the copies of those offsets,
@@ -143,9 +118,6 @@ func (w *Worker) load(ctx context.Context, numbers []int32) ([]*partition, error
 			continue
 		}
 		p := &partition{w: w, topic: w.topic, number: n, committed: noPosition, copied: noPosition, wake: make(chan struct{}, 1)}
-		if !w.upgraded() {
-			p.fingerprintsFrom = never
-		}
 		p.delivered = min(w.o.Start.offset(w.topic, n, r.Start), r.High)
 		if c, ok := committed[n]; ok && p.adopt(c, r.High) {
 			p.delivered, p.committed = c.Offset, c
@@ -164,9 +136,6 @@ const refreshInterval = time.Hour
 
 // commit writes the delivered offsets that have changed to the consumer group.
 func (w *Worker) commit(ctx context.Context, partitions []*partition) error {
-	if err := w.beginFingerprints(ctx, partitions); err != nil {
-		return err
-	}
 	now := w.o.Now()
 	refresh := now.Sub(w.lastRefresh) >= refreshInterval
 	offsets := map[int32]eventlog.GroupOffset{}

@@ -25,7 +25,7 @@ type progress struct {
 	// trail identifies what the partition has read, which may be more than it has delivered. The
 	// partition's goroutine may read trail without the mutex.
 	trail            eventlog.Trail
-	fingerprintsFrom int64 // the first offset whose record has a fingerprint, or never
+	fingerprintsFrom int64 // the first offset whose record has a fingerprint
 
 	held []heldBatch // written but not delivered, in order
 	// leftOut has the offsets from delivered on that are dead letters or were skipped, so that a

@@ -119,9 +119,7 @@ func (p *partition) setTrail(trail eventlog.Trail, setBack bool) {
 		return
 	}
 	p.reached, p.leftOut, p.uncounted, p.lostFrom, p.lostTo = p.delivered, nil, 0, 0, 0
-	if p.fingerprintsFrom != never {
-		p.fingerprintsFrom = min(p.fingerprintsFrom, trail.Next)
-	}
+	p.fingerprintsFrom = min(p.fingerprintsFrom, trail.Next)
 	p.w.wakeUp()
 }
 

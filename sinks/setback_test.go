@@ -3,6 +3,7 @@ package sinks_test
 import (
 	"context"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -33,6 +34,24 @@ func (s identifying) Write(_ context.Context, b sinks.Batch) error {
 	return nil
 }
 
+// dropTrails rewrites the committed offsets of a sink as a release without trails has stored them.
+func dropTrails(t *testing.T, o sinks.WorkerOptions) {
+	t.Helper()
+	offsets, err := o.Log.OffsetsWithMetadata(t.Context(), o.Group, o.Topic)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for partition, at := range offsets {
+		topicID := strings.Fields(at.Metadata)[1]
+		at.Metadata = "sink/1 " + topicID + " " + o.ID
+		offsets[partition] = at
+	}
+	if err := o.Log.CommitWithMetadata(t.Context(), o.Group, o.Topic, offsets); err != nil {
+		t.Fatal(err)
+	}
+}
+
 func TestOnlyRecordsFromBeforeTheUpgradeLackFingerprints(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
@@ -57,9 +76,9 @@ func TestOnlyRecordsFromBeforeTheUpgradeLackFingerprints(t *testing.T) {
 	w := sinktest.Start(t, o)
 	w.AwaitIdle(t)
 	w.Stop()
+	dropTrails(t, o)
 	setBack := log.Copy()
 	logtest.Commit(t, env.Log, env.Topic, at, "waiting")
-	o.Upgraded = func() bool { return true }
 	w = sinktest.Start(t, o)
 	want("waiting false 0")
 	w.Stop()

@@ -32,8 +32,6 @@ type WorkerOptions struct {
 	// times a second for each partition.
 	Mine   func(partition int32) bool
 	Paused bool // the state until SetPaused is called
-	// Upgraded reports whether all nodes know trails and fingerprints; nil: they do not.
-	Upgraded func() bool
 
 	Log             *eventlog.Log
 	Appender        *eventlog.Appender // writes the dead letters and the copies of positions

@@ -43,7 +43,7 @@ type chair struct {
 }
 
 // answer returns false if the chair cannot answer yet, or if a newer request has overtaken q.
-func (c *chair) answer(q request, now time.Time, mixed bool, processes func() []string) (a answer, ok bool) {
+func (c *chair) answer(q request, now time.Time, processes func() []string) (a answer, ok bool) {
 	maps.DeleteFunc(c.candidates, func(_ string, k *candidate) bool { return now.Sub(k.at) >= leaseTime })
 	if last := c.candidates[q.Process]; last != nil && last.Number >= q.Number {
 		return a, false
@@ -54,7 +54,7 @@ func (c *chair) answer(q request, now time.Time, mixed bool, processes func() []
 	if !c.informed {
 		return a, false
 	}
-	c.plan(mixed)
+	c.plan()
 	for _, job := range q.Offers {
 		if c.planned[job] == q.Process && !c.heldByAnother(job, asker) {
 			a.Leases = append(a.Leases, job)
@@ -83,12 +83,9 @@ func (c *chair) heldByAnother(job string, asker *candidate) bool {
 }
 
 // plan chooses a process for each job. A job moves only to a better process, so the plan comes to rest.
-func (c *chair) plan(mixed bool) {
+func (c *chair) plan() {
 	offers := map[string][]*candidate{}
 	for _, k := range c.candidates {
-		if mixed && k.Process != c.process {
-			continue
-		}
 		for _, job := range k.Offers {
 			offers[job] = append(offers[job], k)
 			if c.planned[job] == "" && slices.Contains(k.Holds, job) {

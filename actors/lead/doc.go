@@ -12,9 +12,5 @@
 //     A node that wakes from a stall therefore knows that it does not lead.
 //  5. A new chair grants nothing until all nodes have reported, or the leases of its predecessor have ended.
 //
-// A build without leases runs all jobs on the owner of partition 0. While such a build is a member, the
-// cluster is mixed, and a lease counts only on that owner. Both rules then name the same node. Nothing is
-// stored, so an older build can return at any time.
-//
 // A node can stall between [Role.Leads] and a write, so a job must also fence its predecessor in the log.
 package lead

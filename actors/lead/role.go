@@ -23,9 +23,6 @@ type Job struct {
 	Run func(ctx context.Context)
 	// OnPartitionZero keeps the job on the owner of partition 0, where other nodes can address it.
 	OnPartitionZero bool
-	// StandsIn reports whether a build without leases expects this node to lead, although the node does not
-	// own partition 0. It may be nil, and must not block.
-	StandsIn func() bool
 }
 
 // Role is one node's part in a job.
@@ -46,11 +43,8 @@ func (r *Role) leadsLocked() bool {
 	if r.all.o.View == nil {
 		return true
 	}
-	switch v := r.all.o.View(); {
-	case r.job.OnPartitionZero:
-		return v.Runs
-	case v.Mixed && !v.Runs:
-		return r.job.StandsIn != nil && r.job.StandsIn()
+	if r.job.OnPartitionZero {
+		return r.all.o.View().Runs
 	}
 	return r.all.hasLease(r.job.Name)
 }

@@ -25,8 +25,7 @@ type View struct {
 	Runs      bool  // partition 0 runs on this node
 	Confirmed bool  // and has committed so recently that no other node can have taken it
 	Term      int64 // changes with the owner of partition 0
-	HasChair  bool  // that owner is a member that grants leases
-	Mixed     bool  // a member has no leases, or the build of that owner is unknown
+	HasChair  bool  // that owner is a member
 	Unfit     bool  // this node should lead only what no other node can
 }
 
@@ -173,7 +172,7 @@ func (s *Roles) decide(q request) (answer, error) {
 		}
 	}
 
-	a, decided := s.chair.answer(q, now, v.Mixed, s.o.Processes)
+	a, decided := s.chair.answer(q, now, s.o.Processes)
 	if !decided {
 		return answer{}, errNoDecision
 	}

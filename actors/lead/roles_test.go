@@ -19,8 +19,8 @@ import (
 type world struct {
 	*testing.T
 	now     time.Time
-	nodes   [3]*Roles // nil: the node runs a build without leases
-	views   [3]View   // Mixed and Unfit, as each node believes
+	nodes   [3]*Roles // nil: the node is down
+	views   [3]View   // Unfit, as each node believes
 	owner   int       // of partition 0
 	term    int64
 	starts  int
@@ -31,20 +31,19 @@ type world struct {
 func newWorld(t *testing.T) *world {
 	w := &world{T: t, now: time.Unix(1e9, 0)}
 	for i := range w.nodes {
-		w.upgrade(i)
+		w.start(i)
 	}
 	return w
 }
 
-// upgrade restarts a node with this build.
-func (w *world) upgrade(i int) {
+// start starts a new process of a node.
+func (w *world) start(i int) {
 	w.starts++
 	s := New(Options{
 		Process: fmt.Sprint(i, "-", w.starts), Node: fmt.Sprint(i), Now: func() time.Time { return w.now },
 		View: func() View {
 			v := w.views[i]
 			v.Runs, v.Confirmed, v.Term, v.HasChair = w.owner == i, w.owner == i, w.term, w.nodes[w.owner] != nil
-			v.Mixed = v.Mixed || !v.HasChair
 			return v
 		},
 		Processes: func() (list []string) {
@@ -78,7 +77,7 @@ func (w *world) leaders() []int {
 	leaders := []int{-1, -1, -1}
 	for job := range leaders {
 		for i, n := range w.nodes {
-			if n == nil && i == w.owner || n != nil && n.roles[job].Leads() {
+			if n != nil && n.roles[job].Leads() {
 				if leaders[job] >= 0 {
 					w.Fatalf("the nodes %d and %d both lead job %d", leaders[job], i, job)
 				}
@@ -101,30 +100,12 @@ func (w *world) settle(running []int, want ...int) {
 	for range 20 {
 		w.now = w.now.Add(renewInterval)
 		for _, i := range running {
-			w.views[i].Mixed = slices.Contains(w.nodes[:], nil)
 			w.ask(i)
 			w.leaders()
 		}
 	}
 	if got := w.leaders(); !slices.Equal(slices.Sorted(slices.Values(got)), want) {
 		w.Fatalf("the leaders are %v, want %v in any order", got, want)
-	}
-}
-
-func TestAMixedClusterLeadsOnTheOwnerOfPartitionZero(t *testing.T) {
-	w, all := newWorld(t), []int{0, 1, 2}
-	w.nodes[0] = nil
-	w.settle(all, 0, 0, 0)
-	w.move(1)
-	w.settle(all, 1, 1, 1)
-	w.upgrade(0)
-	w.settle(all, 0, 1, 2)
-	w.nodes[2] = nil // a rollback
-	w.settle(all, 1, 1, 1)
-	w.move(2)
-	w.settle(all, 2, 2, 2)
-	if w.nodes[0].roles[1].job.StandsIn = func() bool { return true }; !w.nodes[0].roles[1].Leads() {
-		t.Error("the node that an older build expects to stand in does not lead")
 	}
 }
 
@@ -152,10 +133,10 @@ func TestNoJobHasTwoLeadersWhateverTheNodesBelieve(t *testing.T) {
 			case 1:
 				w.nodes[i], w.delayed = nil, nil
 			case 2, 3:
-				w.upgrade(i)
+				w.start(i)
 				w.delayed = nil
 			case 4, 5, 6:
-				w.views[i] = View{Mixed: random.IntN(3) == 0, Unfit: random.IntN(3) == 0}
+				w.views[i] = View{Unfit: random.IntN(3) == 0}
 			case 7, 8, 9, 10:
 				w.now = w.now.Add(time.Duration(random.Int64N(int64(leaseTime / 2))))
 			case 11, 12, 13:
@@ -171,7 +152,7 @@ func TestNoJobHasTwoLeadersWhateverTheNodesBelieve(t *testing.T) {
 		w.lose, w.views = false, [3]View{}
 		for i, n := range w.nodes {
 			if n == nil {
-				w.upgrade(i)
+				w.start(i)
 			}
 		}
 		w.settle([]int{0, 1, 2}, 0, 1, 2)

@@ -63,7 +63,7 @@ func (t *Table) Aside() (Aside, bool) { return t.cut.why, t.cut.aside }
 
 // judge has this process step aside or serve again, as the newest reports demand.
 func (t *Table) judge(now time.Duration) {
-	c, all := &t.cut, t.contenders(now)
+	c, all := &t.cut, t.contenders()
 	winners := Winners(all)
 	if !slices.Equal(winners, c.winners) {
 		c.winners, c.since = winners, now
@@ -87,7 +87,7 @@ func (t *Table) judge(now time.Duration) {
 func (t *Table) judgeLog(now time.Duration) {
 	c := &t.cut
 	alone := !t.Works(now) && slices.ContainsFunc(t.members, func(m Member) bool {
-		return m.Process != t.self.Process && m.Reports && !m.NoLog && m.claim() > 0
+		return m.Process != t.self.Process && !m.NoLog && m.claim() > 0
 	})
 	if alone && !c.alone {
 		c.aloneSince = now

@@ -201,34 +201,6 @@ func TestEachFurtherLossByStandingStillCostsTwiceAsMuch(t *testing.T) {
 	}
 }
 
-func TestLegacyNodesKeepThePlacementByRank(t *testing.T) {
-	members := reporting("node-6el2o", "node-a4tej", "node-uvzla")
-	members[1].Reports = false
-	w := newWorld(t, 8, members...)
-	w.run(time.Minute)
-	if w.wantOwned(0, 3, 5); w.moves > 0 || w.turns > 0 {
-		t.Fatalf("%d moves and %d turns beside a legacy node", w.moves, w.turns)
-	}
-	// The upgrade of the last node.
-	w.processes[1].dead = true
-	w.start(Member{Process: "node-a4tej-2", Node: "node-a4tej", Weight: 1, Reports: true})
-	w.run(time.Minute)
-	w.wantOwned(0, 2, 3, 3)
-}
-
-func TestANodeThatIsCutOffFromLegacyNodesStepsAside(t *testing.T) {
-	members := reporting("a", "b", "c")
-	members[1].Reports, members[2].Reports = false, false
-	w := newWorld(t, 12, members...)
-	w.cut(0, 1)
-	w.cut(0, 2)
-	w.run(10 * time.Second)
-	w.wantServed("a")
-	clear(w.broken)
-	w.run(10 * time.Second)
-	w.wantServed("")
-}
-
 func TestAnyCutSettlesWithoutAFenceAndHeals(t *testing.T) {
 	for seed := range uint64(25) {
 		rng := rand.New(rand.NewPCG(seed, 6))

@@ -12,7 +12,6 @@
 //   - A [Report] lists the peers that a process can reach, and is published through the log. If
 //     not all processes can reach each other, one group continues ([Winners]) and the other
 //     processes release their partitions.
-//   - A legacy process runs an older build that publishes no reports.
 //   - A [Table] holds this process's view of the members, owners and reports. [Table.Steps]
 //     returns the actions that are due.
 //

@@ -7,27 +7,11 @@ import "slices"
 //
 // The heirs of a partition whose owner has gone are not chosen anew, because the processes that
 // were chosen before have the copies (see survivingHeirs).
-//
-// A legacy process places partitions by [Rank] alone. While one is a member all processes do
-// so, or two processes would ask each other for a partition forever.
 func (t *Table) arrange() {
 	if t.arranged {
 		return
 	}
 	t.arranged = true
-	if slices.ContainsFunc(t.members, func(m Member) bool { return !m.Reports }) {
-		for p := range t.parts {
-			at, ranked := &t.parts[p], t.ranked(int32(p))
-			heirs := t.heirsByRank(at, ranked)
-			at.home, at.heirs = "", nil
-			for _, m := range ranked {
-				if slices.Contains(heirs, m.Process) {
-					at.heirs = append(at.heirs, m.Process)
-				}
-			}
-		}
-		return
-	}
 	// Members with a full disk get only what nobody else can take.
 	able := t.claimants()
 	if slices.ContainsFunc(able, func(m Member) bool { return !m.Full }) {

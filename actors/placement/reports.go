@@ -16,8 +16,6 @@ type Report struct {
 	Aside   bool     `json:"aside,omitempty"`   // it has stepped aside
 	Reaches []string `json:"reaches,omitempty"` // processes to which it has a link, sorted
 	Next    []int32  `json:"next,omitempty"`    // partitions that it takes first if their owners die
-	// Legacy has the weights of the processes in Reaches that publish no reports.
-	Legacy map[string]int `json:"legacy,omitempty"`
 }
 
 // heard is the newest report of a process. A member that is expected to report and has not
@@ -35,14 +33,6 @@ func (h *heard) fresh() bool { return h != nil && h.Process != "" && !h.stale }
 // link, sorted.
 func (t *Table) Report(linked []string) Report {
 	r := Report{Process: t.self.Process, Node: t.self.Node, Weight: t.self.claim(), Aside: t.cut.aside, Reaches: linked}
-	for _, process := range linked {
-		if m := t.member(process); m != nil && !m.Reports {
-			if r.Legacy == nil {
-				r.Legacy = map[string]int{}
-			}
-			r.Legacy[process] = m.claim()
-		}
-	}
 	t.arrange()
 	for p := range int32(len(t.parts)) {
 		if t.isNext(p) {
@@ -119,32 +109,23 @@ func (t *Table) HasSteppedAside(process string) bool {
 }
 
 // contenders returns the processes that are known to reach the log.
-func (t *Table) contenders(now time.Duration) []Contender {
+func (t *Table) contenders() []Contender {
 	all := map[string]Contender{}
 	for process, h := range t.reports {
 		if !h.fresh() {
 			continue
 		}
 		all[process] = Contender{Process: process, Weight: h.Weight, Aside: h.Aside, Reaches: h.Reaches}
-		for legacy, weight := range h.Legacy {
-			all[legacy] = Contender{Process: legacy, Weight: max(weight, all[legacy].Weight), Legacy: true}
-		}
 	}
 	for i := range t.parts {
 		at := &t.parts[i]
 		if at.owner == "" || at.released {
 			continue
 		}
-		c, known := all[at.owner]
-		if !known {
-			if t.reports[at.owner] != nil || now-at.last > gap {
-				continue
-			}
-			// A legacy process that no reporter reaches shows only by its commits.
-			c = Contender{Process: at.owner, Weight: 1, Legacy: true}
+		if c, known := all[at.owner]; known {
+			c.Owns++
+			all[at.owner] = c
 		}
-		c.Owns++
-		all[at.owner] = c
 	}
 	return slices.Collect(maps.Values(all))
 }

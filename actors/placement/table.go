@@ -15,7 +15,6 @@ type Member struct {
 	Weight  int  // of its claims; 0: it takes no partition
 	Leaving bool // it hands over what it has, and ends
 	Full    bool // its disk is full: it takes what nobody else can
-	Reports bool // it publishes reports and follows [Assign]; a legacy process does neither
 	NoLog   bool // it says that the log does not answer
 }
 
@@ -174,7 +173,7 @@ func (t *Table) SetMembers(list []Member, now time.Duration) {
 		if _, known := t.leaving[m.Process]; m.Leaving && !known {
 			t.leaving[m.Process] = now
 		}
-		if m.Reports && t.reports[m.Process] == nil {
+		if t.reports[m.Process] == nil {
 			t.reports[m.Process] = &heard{at: now}
 		}
 	}

@@ -12,9 +12,6 @@ type Contender struct {
 	Owns    int      // number of partitions
 	Aside   bool     // it has stepped aside
 	Reaches []string // processes to which it has a link
-	// Legacy marks a process of a build that publishes no reports and never steps aside.
-	// Its Reaches are unknown.
-	Legacy bool
 }
 
 // maxSearch bounds the steps of the search for groups. Real cuts need about one step for each
@@ -24,8 +21,8 @@ const maxSearch = 20_000
 
 // Winners returns the processes that go on serving, sorted by name: of the groups whose
 // members all reach each other, the one with the most weight. Ties go to the group with more
-// legacy processes (they cannot step aside), then with more partitions, then with more
-// processes that have not stepped aside, then to the larger group, then by name.
+// partitions, then with more processes that have not stepped aside, then to the larger group,
+// then by name.
 //
 // The result does not depend on the order of the contenders. It also confirms itself: when the
 // losers have stepped aside and the winners own their partitions, the same group wins again.
@@ -47,32 +44,13 @@ func Winners(contenders []Contender) []string {
 }
 
 // linksOf returns which pairs of contenders reach each other. A link counts only if both ends
-// report it, or the only end that publishes reports.
+// report it.
 func linksOf(all []Contender) [][]bool {
-	says := make([][]bool, len(all))
-	for i, a := range all {
-		says[i] = make([]bool, len(all))
-		for j, b := range all {
-			says[i][j] = !a.Legacy && slices.Contains(a.Reaches, b.Process)
-		}
-	}
-	// Nobody reports the link between two legacy processes. They count as linked unless the
-	// reports suggest that they are on different sides.
-	sameSide := func(i, j int) bool {
-		both := slices.ContainsFunc(says, func(row []bool) bool { return row[i] && row[j] })
-		return both || !slices.ContainsFunc(says, func(row []bool) bool { return row[i] != row[j] })
-	}
 	linked := make([][]bool, len(all))
 	for i, a := range all {
 		linked[i] = make([]bool, len(all))
 		for j, b := range all {
-			switch {
-			case i == j:
-			case a.Legacy && b.Legacy:
-				linked[i][j] = sameSide(i, j)
-			default:
-				linked[i][j] = (says[i][j] || a.Legacy) && (says[j][i] || b.Legacy)
-			}
+			linked[i][j] = i != j && slices.Contains(a.Reaches, b.Process) && slices.Contains(b.Reaches, a.Process)
 		}
 	}
 	return linked
@@ -126,17 +104,14 @@ func (s *groupSearch) beats(a, b []int) bool {
 
 // strength returns what groups are compared by, the most important figure first.
 func (s *groupSearch) strength(group []int) []int64 {
-	var weight, legacy, owns, serving int64
+	var weight, owns, serving int64
 	for _, i := range group {
 		c := &s.all[i]
 		weight += int64(c.Weight)
 		owns += int64(c.Owns)
-		if c.Legacy {
-			legacy++
-		}
 		if !c.Aside {
 			serving++
 		}
 	}
-	return []int64{weight, legacy, owns, serving, int64(len(group))}
+	return []int64{weight, owns, serving, int64(len(group))}
 }

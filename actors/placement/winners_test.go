@@ -12,7 +12,6 @@ func TestWhoWinsACut(t *testing.T) {
 	node := func(name string, weight, owns int, reaches string) Contender {
 		return Contender{Process: name, Weight: weight, Owns: owns, Reaches: strings.Split(reaches, "")}
 	}
-	legacy := func(name string) Contender { return Contender{Process: name, Weight: 1, Legacy: true} }
 	aside := func(c Contender) Contender { c.Aside = true; return c }
 	for _, c := range []struct {
 		name string
@@ -27,10 +26,6 @@ func TestWhoWinsACut(t *testing.T) {
 		{"two nodes", []Contender{node("a", 1, 3, ""), node("b", 1, 5, "")}, "b"},
 		{"a gateway", []Contender{node("a", 0, 0, ""), node("b", 1, 0, "")}, "b"},
 		{"who has stepped aside stays there", []Contender{aside(node("a", 1, 0, "b")), node("b", 1, 8, "ac"), node("c", 1, 0, "b")}, "bc"},
-		{"legacy nodes that are reached", []Contender{node("a", 1, 0, "bc"), legacy("b"), legacy("c")}, "abc"},
-		{"cut off from two legacy nodes", []Contender{node("a", 1, 8, ""), legacy("b"), legacy("c")}, "bc"},
-		{"a legacy node wins a tie", []Contender{node("a", 1, 8, "b"), node("b", 1, 0, "ac"), legacy("c")}, "bc"},
-		{"a legacy node is cut off", []Contender{node("a", 1, 0, "b"), legacy("b"), legacy("c")}, "ab"},
 		{"nobody", nil, ""},
 	} {
 		if got := strings.Join(Winners(c.all), ""); got != c.want {

@@ -48,7 +48,7 @@ func newWorld(t *testing.T, partitions int32, members ...Member) *world {
 func reporting(nodes ...string) []Member {
 	var list []Member
 	for _, node := range nodes {
-		list = append(list, Member{Process: node + "-1", Node: node, Weight: 1, Reports: true})
+		list = append(list, Member{Process: node + "-1", Node: node, Weight: 1})
 	}
 	return list
 }
@@ -150,20 +150,15 @@ func (w *world) step(i int, p *process) {
 		p.backlog = nil
 	}
 	if !p.noLog && int(w.now/tick)%10 == i {
-		if r := p.table.Report(linked); p.Reports {
-			w.write(func(p *process) {
-				if p.Reports {
-					p.table.Reported(r, w.now)
-				}
-			})
-		}
+		r := p.table.Report(linked)
+		w.write(func(p *process) { p.table.Reported(r, w.now) })
 		for partition := range int32(len(w.newest)) {
 			if p.runs[partition] {
 				w.commit(p, partition, false)
 			}
 		}
 	}
-	p.NoLog = p.Reports && !p.table.Works(w.now)
+	p.NoLog = !p.table.Works(w.now)
 	for _, s := range p.table.Steps(w.now, func(partition int32) bool { return p.copies[partition] }) {
 		owner := slices.IndexFunc(w.processes, func(o *process) bool { return o.Process == s.AskFrom })
 		if owner < 0 && !p.noLog {

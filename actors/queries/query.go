@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"github.com/gemello/gemello/actors/registry"
-	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/internal/fanout"
 )
@@ -45,10 +44,7 @@ func (qs *Queries) Query(ctx context.Context, q *query.Query, from query.Cursor,
 		return qs.queryJobs(ctx, q, from, limit)
 	}
 	q = qs.registry.WithFreshness(q)
-	if q.OrderBy != nil && !qs.indexes.Settings.Has(settings.LatestReady) {
-		return query.Page{}, errOrderNotReady
-	}
-	if q.OrderBy != nil && qs.indexes.Settings.Has(settings.ProtectionsReady) {
+	if q.OrderBy != nil {
 		sorted := *q
 		sorted.NumbersFirst, q = true, &sorted
 	}

@@ -3,17 +3,12 @@ package queries
 import (
 	"bytes"
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/gemello/gemello/actors/partition/devices"
-	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/internal/fanout"
 )
-
-// errOrderNotReady is returned during a rolling upgrade, because an earlier build cannot parse the query.
-var errOrderNotReady = fmt.Errorf("%w: ORDER BY cannot be used until all nodes of the hub are upgraded", device.ErrArgument)
 
 // rankedRow is a row with its sort key, which ends with the key of the device or module.
 type rankedRow struct {

@@ -33,9 +33,7 @@ func (c *devicesCore) Checkpoint(cp *recovery.Checkpoint) {
 // Check has nothing to compare, because a devices core has no windows. It takes over the state of the
 // twin history, which a replay does not write, and learns which activity is saved.
 func (c *devicesCore) Check(cp *recovery.Checkpoint) (err error) {
-	if err := c.SavedBelow(cp.RewindOffset); err != nil {
-		return err
-	}
+	c.SavedBelow(cp.RewindOffset)
 	w := c.TwinHistory()
 	w.State, err = twinhistory.DecodeState([]byte(cp.TwinHistory))
 	c.counted = w.Seq
@@ -158,7 +156,6 @@ func (reg *Registry) restoreDevices(ctx context.Context, p int32, r host.Restori
 		return nil, 0, err
 	}
 	c := &devicesCore{Core: d, registry: reg}
-	d.DeferActivity()
 	plan := reg.router.Plan()
 	routes := plan.Hash() // a new core has no earlier plan to switch from
 	if r.Checkpoint != nil {

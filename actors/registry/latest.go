@@ -41,7 +41,7 @@ func (reg *Registry) wantedLatestPeriod() latest.Period {
 
 // Latest returns the latest values of a device or module. The errors are those of Identity.
 func (reg *Registry) Latest(ctx context.Context, ref device.Ref) (latest.Report, error) {
-	if reg.wantedLatestPeriod() == 0 { // the partition's owner may not know the request
+	if reg.wantedLatestPeriod() == 0 { // the node keeps no latest values
 		_, err := reg.Identity(ctx, ref)
 		return latest.Report{}, err
 	}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/devices"
-	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/sinks"
 )
 
@@ -107,8 +106,7 @@ func (rt *Router) startWebhook(name string) *webhook {
 			Delivered:   rt.metrics.posted.WithLabelValues(name, "ok"),
 			DeadLetters: rt.metrics.posted.WithLabelValues(name, "dead_letter"),
 		},
-		Upgraded: func() bool { return rt.Settings.Has(settings.ProtectionsReady) },
-		MaxWait:  rt.Webhooks.MaxWait, Now: rt.Now, Logger: rt.Logger,
+		MaxWait: rt.Webhooks.MaxWait, Now: rt.Now, Logger: rt.Logger,
 	})
 	go func() {
 		defer close(w.done)

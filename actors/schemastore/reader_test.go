@@ -51,7 +51,7 @@ func newRig(t *testing.T) *rig {
 	go func() { followed <- s.Follow(t.Context(), reader) }()
 	r := &rig{registry: schemastest.Start(t)}
 	r.Registries = New(t.Context(), Options{
-		Settings: s, Log: log, Sealer: sealer, Network: webhook.Network{Private: true}, Upgraded: func(string) error { return nil },
+		Settings: s, Log: log, Sealer: sealer, Network: webhook.Network{Private: true},
 		Now:   func() time.Time { return time.Unix(1e9, r.paused.Load()) },
 		Pause: func(_ context.Context, d time.Duration) bool { return r.paused.Add(int64(d)) > 0 },
 	})

@@ -44,9 +44,7 @@ type Options struct {
 	// Without Sealer and Network, no registry can be used.
 	Sealer  *credential.Sealer
 	Network Network
-	// Upgraded returns an error while a node of the hub would ignore the feature that it is given.
-	Upgraded func(what string) error
-	Now      func() time.Time
+	Now     func() time.Time
 	// Pause waits, and reports whether ctx is still alive; nil: pause.For.
 	Pause      func(ctx context.Context, d time.Duration) bool
 	Registerer prometheus.Registerer // nil: metrics are kept but not exposed
@@ -193,9 +191,6 @@ func (r *Registries) Apply(ctx context.Context, url string, c schemas.Credential
 func (r *Registries) store(ctx context.Context, address string, by device.Audit, change func(*schemas.Credentials)) error {
 	if err := r.checkURL(address); err != nil {
 		return invalidf("%v", err)
-	}
-	if err := r.o.Upgraded("schema registries"); err != nil {
-		return err
 	}
 	return r.o.Settings.Transact(ctx, func(map[string][]byte) ([]settings.Entry, error) {
 		all, action := r.view.Get(), "create"

@@ -6,9 +6,7 @@ import (
 	"fmt"
 )
 
-// IDScope holds the ID scope of the provisioning service. The setting is written once all nodes of the
-// hub can read enrollments, registrations and the origins of devices, and it is never deleted. So its
-// presence also says that these may be written.
+// IDScope holds the ID scope of the provisioning service. Every hub has the setting.
 const IDScope = "id-scope"
 
 type idScopeSetting struct {
@@ -29,7 +27,7 @@ func NewIDScopeEntry() Entry {
 	return IDScopeEntry(fmt.Sprintf("0ne%X", random))
 }
 
-// IDScope returns the hub's ID scope. It is empty until all nodes support provisioning.
+// IDScope returns the hub's ID scope.
 func (s *Settings) IDScope() string {
 	var setting idScopeSetting
 	if json.Unmarshal(s.Get(IDScope), &setting) != nil {
@@ -37,6 +35,3 @@ func (s *Settings) IDScope() string {
 	}
 	return setting.Scope
 }
-
-// ProvisioningReady reports whether all nodes of the hub support provisioning.
-func (s *Settings) ProvisioningReady() bool { return s.Get(IDScope) != nil }

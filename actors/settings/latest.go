@@ -27,12 +27,8 @@ func decodeLatest(value []byte) (latest.Period, error) {
 	return s.Period, nil
 }
 
-// LatestPeriod returns the period of latest values that the partitions should be in. The period is 0
-// until all nodes are upgraded.
+// LatestPeriod returns the period of latest values that the partitions should be in.
 func (s *Settings) LatestPeriod() (latest.Period, error) {
-	if !s.Has(LatestReady) {
-		return 0, nil
-	}
 	return decodeLatest(s.Get(LatestValues))
 }
 

@@ -24,16 +24,12 @@ func (s *Settings) SourceShift(topic string) (int32, error) {
 	return int32(shift), nil
 }
 
-// ProposeSourceShift stores the shift of a topic, unless another node has stored one. During a rolling
-// upgrade it stores 0, which is where earlier releases run every source.
+// ProposeSourceShift stores the shift of a topic, unless another node has stored one.
 func (s *Settings) ProposeSourceShift(ctx context.Context, topic string, shift int32) error {
 	return s.Transact(ctx, func(values map[string][]byte) ([]Entry, error) {
 		key := sourceShift + topic
-		switch {
-		case values[key] != nil:
+		if values[key] != nil {
 			return nil, nil
-		case values[SnapshotsReady] == nil:
-			return []Entry{{Key: key, Value: []byte("0")}}, nil
 		}
 		return []Entry{{Key: key, Value: strconv.AppendInt(nil, int64(shift), 10)}}, nil
 	})

@@ -24,17 +24,6 @@ type Catalog struct {
 	Sources  []resource.Source
 	// Clustered says that a restart applies only what has changed in the configuration, or is missing in the hub.
 	Clustered bool
-	// Upgraded returns an error while a node of an earlier release runs. It is required in a cluster.
-	Upgraded func() error
-}
-
-// CheckDryRuns returns an error if a load balancer could send a dry run to a node that would make the change.
-// Clients list the resources before a dry run, so the list is refused then.
-func (h *Catalog) CheckDryRuns() error {
-	if !h.Clustered {
-		return nil
-	}
-	return h.Upgraded()
 }
 
 // Entry is a resource with its origin and links.
@@ -156,9 +145,6 @@ func (h *Catalog) Routes() []rest.Route {
 }
 
 func (h *Catalog) list(ctx context.Context, c *rest.Call) error {
-	if err := h.CheckDryRuns(); err != nil {
-		return err
-	}
 	kinds := resource.Kinds()
 	if only := resource.Kind(c.R.URL.Query().Get("kind")); slices.Contains(kinds, only) {
 		kinds = []resource.Kind{only}

@@ -15,10 +15,3 @@ func TestAnUnclearDryRunIsRefused(t *testing.T) {
 		}
 	}
 }
-
-func TestTheListIsRefusedDuringAnUpgrade(t *testing.T) {
-	h := Catalog{Clustered: true, Upgraded: func() error { return device.ErrUnavailable }}
-	if err := h.list(t.Context(), nil); !errors.Is(err, device.ErrUnavailable) {
-		t.Error(err)
-	}
-}

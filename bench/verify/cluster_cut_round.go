@@ -48,9 +48,7 @@ func (r *clusterRun) cut(ctx context.Context, p plan) error {
 			return err
 		}
 	}
-	// An earlier version may not step aside.
-	checked := p.lasts > servedAfter && len(r.nodes) > 1 &&
-		!slices.ContainsFunc(r.nodes, func(n *node) bool { return n.o.Binary != r.o.Binary })
+	checked := p.lasts > servedAfter && len(r.nodes) > 1
 	if checked && pause.For(ctx, servedAfter) {
 		r.checkCut(ctx, p, start)
 	}

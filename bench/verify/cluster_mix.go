@@ -8,7 +8,7 @@ import (
 
 // mix has nodes change between the two binaries, one after the other.
 //
-// Once all nodes run the newer binary, the hub passes a barrier and cannot go back. So a run
+// Once all nodes run the newer binary, the hub opens its gates and cannot go back. So a run
 // begins with the earlier binary, one node keeps it while the others change back and forth, and
 // the last round of Mix completes the upgrade.
 func (r *clusterRun) mix(ctx context.Context, complete bool) error {

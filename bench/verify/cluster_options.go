@@ -18,7 +18,7 @@ type ClusterOptions struct {
 	Partitions int
 	// Only are the incidents that happen; nil: all, or with a Fault those that bring it to light.
 	Only []Incident
-	// With is another binary, of an earlier version, with which the hub begins: rounds of Mix
+	// With is the binary of the last release, with which the hub begins: rounds of Mix
 	// have nodes change between the two. Empty: there are none.
 	With string
 	// CutLasts is how long the network stays cut; 0: DefaultCut.
@@ -37,16 +37,12 @@ const (
 	LoadRate = 1000
 )
 
-// queries are those that all nodes can run, and the load leaves room for: a1f756f3, which runs only
-// as a single node, refuses groups that have records in several partitions. No earlier build has
-// twin columns, session windows or joins.
+// queries are those that the load leaves room for.
 func (o *ClusterOptions) queries() []query {
 	if o.Rate >= LoadRate {
 		return queries[:1]
 	}
-	return slices.DeleteFunc(slices.Clone(queries), func(q query) bool {
-		return o.With != "" && (q.by == byTwin || q.timeout > 0 || q.within > 0 || q.by != byDevice && o.Nodes <= 1)
-	})
+	return queries
 }
 
 // spread returns how many times less often each partition is probed and flushed. The total load then

@@ -52,11 +52,10 @@ func TestQueriesAreThoseThatThereIsRoomFor(t *testing.T) {
 		want string
 	}{
 		{ClusterOptions{Rate: defaultRate}, "tumbling hopping arrival topic_tumbling topic_hopping sites everybody sites_arrival topic_sites twins sessions site_sessions join"},
-		{ClusterOptions{Rate: defaultRate, With: "gemello"}, "tumbling hopping arrival topic_tumbling topic_hopping"},
 		{ClusterOptions{Rate: LoadRate}, "tumbling"},
 	} {
 		if got := names(c.o); got != c.want {
-			t.Errorf("%d messages a second, with %q: %s", c.o.Rate, c.o.With, got)
+			t.Errorf("%d messages a second: %s", c.o.Rate, got)
 		}
 	}
 }

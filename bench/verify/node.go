@@ -67,7 +67,7 @@ func (n *node) start(ctx context.Context, flush int64) (*endpoint, error) {
 
 // launch runs the node and does not wait for it.
 func (n *node) launch(flush int64) (err error) {
-	amqps := "" // an earlier version may have none
+	amqps := ""
 	if n.o.Protocol == AMQP {
 		amqps = n.address + ":0"
 	}

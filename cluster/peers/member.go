@@ -12,30 +12,17 @@ import (
 
 // Member is a live process of the hub.
 type Member struct {
-	Process    string // its name among all that ever ran
-	Node       string // of its data directory; ranks go by it
-	Gossip     string // host:port of memberlist
-	Links      string // host:port of its links
-	Weight     int    // of its claims on partitions; 0: it takes none
-	Zone       string
-	Formats    int  // the highest generation of shared formats that it reads
-	Leaving    bool // it hands its partitions over and ends
-	Full       bool // its disk is full
-	Reports    bool // it publishes through the log whom it reaches
-	NoLog      bool // the log does not answer it
-	Numbers    bool // it gives sequence numbers to events
-	Sinks      bool // it runs sinks, and drops repeated actions
-	Graphs     bool // it runs pipelines as graphs of stages, and backfills them
-	Provisions bool // it reads enrollments, registrations and the origins of devices
-	Edge       bool // it remembers the batches of edge gateways
-	Updates    bool // it applies the records of update campaigns
-	Activity   bool // it reads activity records
-	Latest     bool // it keeps latest values
-	Alarms     bool // it runs alarm rules, alarm sinks and e-mail sinks
-	MQTT       bool // it knows commands with a topic, MQTT sinks, and the topics of the MQTT broker
-	Broker     bool // it has the setting mqtt.broker
-	Identity   bool // it knows issued certificates, jobs with a group of devices, and single sign-on
-	// Level says how new the build is, so a new feature needs no flag. It is 0 if the build has only flags.
+	Process string // its name among all that ever ran
+	Node    string // of its data directory; ranks go by it
+	Gossip  string // host:port of memberlist
+	Links   string // host:port of its links
+	Weight  int    // of its claims on partitions; 0: it takes none
+	Zone    string
+	Formats int  // the highest generation of shared formats that it reads
+	Leaving bool // it hands its partitions over and ends
+	Full    bool // its disk is full
+	NoLog   bool // the log does not answer it
+	// Level says how new the build is. It is 0 for the oldest releases, which announce none.
 	Level int
 }
 
@@ -69,53 +56,29 @@ func (m Member) check() error {
 const metaVersion = 1
 
 const (
-	metaLeaving = 1 << iota
-	metaFull
-	metaReports
-	metaNoLog
-	metaNumbers
-	metaSinks
-	metaGraphs
-	metaProvisions // the last bit of the first flags
+	metaLeaving = 1 << 0
+	metaFull    = 1 << 1
+	metaNoLog   = 1 << 3
 )
 
-// The second flags.
+// A node of 0.7 reads these flags and the formats, and would take a member without them for a much older build.
+// Write zeros in their place when no cluster can roll from 0.7.
 const (
-	metaEdge = 1 << iota
-	metaUpdates
-	metaActivity
-	metaLatest
-	metaAlarms
-	metaMQTT
-	metaBroker
-	metaIdentity // the last bit of the second flags
+	releasedFlags       = 0b1111_0100 // the member publishes reports, and has the features of levels 1 to 4
+	releasedSecondFlags = 0b1011_1111 // it has the features of levels 5 to 11
+	ReleasedFormats     = 7
 )
 
 func (m Member) meta(linksPort int) []byte {
-	var flags byte
+	flags := byte(releasedFlags)
 	if m.Leaving {
 		flags |= metaLeaving
 	}
 	if m.Full {
 		flags |= metaFull
 	}
-	if m.Reports {
-		flags |= metaReports
-	}
 	if m.NoLog {
 		flags |= metaNoLog
-	}
-	if m.Numbers {
-		flags |= metaNumbers
-	}
-	if m.Sinks {
-		flags |= metaSinks
-	}
-	if m.Graphs {
-		flags |= metaGraphs
-	}
-	if m.Provisions {
-		flags |= metaProvisions
 	}
 	b := []byte{metaVersion, flags}
 	for _, n := range []int{linksPort, m.Weight, m.Formats} {
@@ -125,32 +88,7 @@ func (m Member) meta(linksPort int) []byte {
 		b = binary.AppendUvarint(b, uint64(len(s)))
 		b = append(b, s...)
 	}
-	var more byte
-	if m.Edge {
-		more |= metaEdge
-	}
-	if m.Updates {
-		more |= metaUpdates
-	}
-	if m.Activity {
-		more |= metaActivity
-	}
-	if m.Latest {
-		more |= metaLatest
-	}
-	if m.Alarms {
-		more |= metaAlarms
-	}
-	if m.MQTT {
-		more |= metaMQTT
-	}
-	if m.Broker {
-		more |= metaBroker
-	}
-	if m.Identity {
-		more |= metaIdentity
-	}
-	return binary.AppendUvarint(append(b, more), uint64(m.Level))
+	return binary.AppendUvarint(append(b, releasedSecondFlags), uint64(m.Level))
 }
 
 // memberOf reads what the gossip knows of a process.
@@ -165,32 +103,20 @@ func memberOf(n *memberlist.Node) (Member, error) {
 	if r.err != nil {
 		return Member{}, fmt.Errorf("cannot decode a cluster member's metadata: %w", r.err)
 	}
-	more, level := r.byte(), r.uvarint(maxNumber) // zero if they are missing
+	r.byte()                      // the second flags
+	level := r.uvarint(maxNumber) // zero if it is missing
 	m := Member{
-		Process:    n.Name,
-		Node:       node,
-		Gossip:     n.Address(),
-		Links:      net.JoinHostPort(n.Addr.String(), strconv.FormatUint(port, 10)),
-		Weight:     int(weight),
-		Zone:       zone,
-		Formats:    int(formats),
-		Leaving:    flags&metaLeaving != 0,
-		Full:       flags&metaFull != 0,
-		Reports:    flags&metaReports != 0,
-		NoLog:      flags&metaNoLog != 0,
-		Numbers:    flags&metaNumbers != 0,
-		Sinks:      flags&metaSinks != 0,
-		Graphs:     flags&metaGraphs != 0,
-		Provisions: flags&metaProvisions != 0,
-		Edge:       more&metaEdge != 0,
-		Updates:    more&metaUpdates != 0,
-		Activity:   more&metaActivity != 0,
-		Latest:     more&metaLatest != 0,
-		Alarms:     more&metaAlarms != 0,
-		MQTT:       more&metaMQTT != 0,
-		Broker:     more&metaBroker != 0,
-		Identity:   more&metaIdentity != 0,
-		Level:      int(level),
+		Process: n.Name,
+		Node:    node,
+		Gossip:  n.Address(),
+		Links:   net.JoinHostPort(n.Addr.String(), strconv.FormatUint(port, 10)),
+		Weight:  int(weight),
+		Zone:    zone,
+		Formats: int(formats),
+		Leaving: flags&metaLeaving != 0,
+		Full:    flags&metaFull != 0,
+		NoLog:   flags&metaNoLog != 0,
+		Level:   int(level),
 	}
 	return m, m.check()
 }

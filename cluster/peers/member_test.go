@@ -16,7 +16,7 @@ func TestMetadataFitsAndReadsBack(t *testing.T) {
 	long := Member{
 		Process: "p", Node: strings.Repeat("n", maxNode), Zone: strings.Repeat("z", maxZone),
 		Gossip: "127.0.0.1:7946", Links: "127.0.0.1:65535",
-		Weight: maxNumber, Formats: maxNumber, Level: maxNumber, Leaving: true, Full: true, Reports: true, NoLog: true, Provisions: true, Edge: true, Updates: true, Activity: true, Latest: true, Alarms: true, MQTT: true, Identity: true, Broker: true,
+		Weight: maxNumber, Formats: maxNumber, Level: maxNumber, Leaving: true, Full: true, NoLog: true,
 	}
 	for _, m := range []Member{long, {Process: "p", Gossip: "127.0.0.1:7946", Links: "127.0.0.1:65535"}} {
 		meta := m.meta(65535)
@@ -32,16 +32,19 @@ func TestMetadataFitsAndReadsBack(t *testing.T) {
 	}
 }
 
-func TestMetadataWithoutTheSecondFlags(t *testing.T) {
-	const earlier = "\x01\x80\x01\x02\x03\x01n\x01z"
-	if m, err := memberOf(nodeOf("p", []byte(earlier))); err != nil || !m.Provisions || m.Edge {
-		t.Errorf("read %+v, %v", m, err)
-	}
-	if m, err := memberOf(nodeOf("p", []byte(earlier+"\x01"))); err != nil || !m.Edge || m.Level != 0 {
-		t.Errorf("without a level, read %+v, %v", m, err)
-	}
-	if got := (Member{Node: "n", Zone: "z", Weight: 2, Formats: 3, Provisions: true, Edge: true, Level: 12}).meta(1); string(got) != earlier+"\x01\x0c" {
+func TestMetadataHasWhatRelease07Expects(t *testing.T) {
+	m := Member{Node: "n", Zone: "z", Weight: 2, Formats: ReleasedFormats, Level: 19}
+	if got := m.meta(1); string(got) != "\x01\xf4\x01\x02\x07\x01n\x01z\xbf\x13" {
 		t.Errorf("wrote %q", got)
+	}
+}
+
+func TestAMemberThatAnnouncesNoLevelHasLevelZero(t *testing.T) {
+	const oldest = "\x01\x80\x01\x02\x03\x01n\x01z"
+	for _, meta := range []string{oldest, oldest + "\x01"} {
+		if m, err := memberOf(nodeOf("p", []byte(meta))); err != nil || m.Node != "n" || m.Level != 0 {
+			t.Errorf("%q reads as %+v, %v", meta, m, err)
+		}
 	}
 }
 

@@ -15,7 +15,6 @@ var (
 	ErrHubExists        error = &kindError{"the hub is already linked", device.ErrExists}
 	ErrCertificateInUse error = &kindError{"the CA certificate already belongs to another enrollment group", device.ErrExists}
 	ErrTooManyGroups    error = &kindError{"too many enrollment groups", device.ErrArgument}
-	ErrClusterNotReady  error = &kindError{"provisioning is available once all nodes of the cluster are upgraded", device.ErrUnavailable}
 )
 
 type kindError struct {

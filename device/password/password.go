@@ -78,11 +78,6 @@ func SealCopy(s *credential.Sealer, document []byte, others ...[]byte) ([]byte, 
 	})
 }
 
-// SealUnbound seals passwords for any registry, which is the only form that earlier releases can open.
-func SealUnbound(s *credential.Sealer, document []byte) ([]byte, error) {
-	return rewrite(document, func(_ place, _, password string) (string, error) { return seal(s, password, "", unboundContext) })
-}
-
 // Open returns a JSON document with its registry passwords in plain text. A password stays sealed, which
 // IsSealed detects, if it is beside the address of another registry or was sealed with another hub's key.
 func Open(s *credential.Sealer, document []byte) []byte {

@@ -74,14 +74,11 @@ func TestOtherValuesStay(t *testing.T) {
 }
 
 func TestSealedBytes(t *testing.T) {
-	got, err := SealUnbound(sealerOf(t, 1), []byte(credentials(`"password":123456`)))
-	if want := credentials(`"password":"sealed:v1:AVw6pbIAAAAAAAAAAAAAAACOB6voQA3AZVaBRJOrxs4Y9u18X5h3"`); err != nil || string(got) != want {
-		t.Errorf("got %s, %v", got, err)
-	}
-	if opened := OpenDesired(sealerOf(t, 1), got); string(opened) != credentials(`"password":"123456"`) {
+	unbound := []byte(credentials(`"password":"sealed:v1:AVw6pbIAAAAAAAAAAAAAAACOB6voQA3AZVaBRJOrxs4Y9u18X5h3"`))
+	if opened := OpenDesired(sealerOf(t, 1), unbound); string(opened) != credentials(`"password":"123456"`) {
 		t.Errorf("an unbound password opens to %s", opened)
 	}
-	got, err = Seal(sealerOf(t, 1), []byte(credentials(`"address":"a","password":"p"`)))
+	got, err := Seal(sealerOf(t, 1), []byte(credentials(`"address":"a","password":"p"`)))
 	if want := credentials(`"address":"a","password":"sealed:v1:AVw6pbIAAAAAAAAAAAAAAAB1ohnOvyC-dWm7o_brBx0MxTdJdjUSLdHGU83ImzU0V6w"`); err != nil || string(got) != want {
 		t.Errorf("got %s, %v", got, err)
 	}

@@ -35,7 +35,7 @@ type Query struct {
 	// of the text either, and [Query.Match] ignores it.
 	Owner Expr
 	// NumbersFirst sorts numbers before strings in both directions, and a latest value such as "9.5" as
-	// a number. Sort keys of several nodes are compared, so it is set only when all nodes know it.
+	// a number.
 	NumbersFirst bool
 	// Present asks for the member [PresentName] in the rows. It is not part of the text.
 	Present bool

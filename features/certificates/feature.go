@@ -16,7 +16,7 @@ import (
 func Feature() hub.Feature { return hub.Feature{Name: "certificates", Open: open} }
 
 func open(p *hub.Parts) (*hub.Hooks, error) {
-	registry, ready, now := p.Actors.Registry, p.Actors.IdentityReady, p.Clock.Now
+	registry, now := p.Actors.Registry, p.Clock.Now
 	url := func(path string) string {
 		if p.Listeners.Named("https") == nil {
 			return ""
@@ -24,10 +24,10 @@ func open(p *hub.Parts) (*hub.Hooks, error) {
 		return "https://" + p.HTTPSHost + path
 	}
 	cas := castore.New(castore.Options{
-		Settings: p.Actors.SharedSettings(), Sealer: p.Sealer, HubName: p.Config.Hub, Ready: ready, ServerCAs: p.Identity.CACertificates, Now: now,
+		Settings: p.Actors.SharedSettings(), Sealer: p.Sealer, HubName: p.Config.Hub, ServerCAs: p.Identity.CACertificates, Now: now,
 	})
 	signer := issuer.New(issuer.Options{
-		CAs: cas, Registry: registry, Ready: ready, CRL: func(id string) string { return url(crl.PathOf(id)) },
+		CAs: cas, Registry: registry, CRL: func(id string) string { return url(crl.PathOf(id)) },
 		FactoryRevoked: func(o *device.Origin) bool {
 			return o.Thumbprint != "" && p.DeviceCAs.Revoked().HasIssuer(append([]string{o.Thumbprint}, o.Issuers...))
 		},
@@ -36,7 +36,7 @@ func open(p *hub.Parts) (*hub.Hooks, error) {
 	lists := crl.New(crl.Options{CAs: cas, Registry: registry, Logger: p.Logger, Now: now, Elapsed: p.Clock.Elapsed})
 	hooks := &hub.Hooks{AdminRoutes: func(*api.Admin) []rest.Route {
 		return certificateapi.Routes(certificateapi.Options{
-			CAs: cas, Issuer: signer, Registry: registry, Groups: p.Groups, Ready: ready, URL: url, Revoked: lists.Changed, Now: now,
+			CAs: cas, Issuer: signer, Registry: registry, Groups: p.Groups, URL: url, Revoked: lists.Changed, Now: now,
 		})
 	}}
 	if p.IsGateway() { // it has no CA, and its routes only refer the client to the hub

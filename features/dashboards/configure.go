@@ -31,9 +31,6 @@ func ReadConfigured(paths []string) (all []*definition.Dashboard, _ error) {
 }
 
 // configure applies the dashboard files that the configuration names. Other dashboards stay.
-//
-// It does not wait for the upgrade gate, because the node must start, and skipping a file would keep the dashboard's
-// wider audience. An older node refuses to show a dashboard whose version it does not know.
 func configure(ctx context.Context, p *hub.Parts, o *dashboardapi.Options, all []*definition.Dashboard) error {
 	if len(all) == 0 {
 		return nil

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"time"
 
-	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
@@ -42,12 +41,6 @@ func open(p *hub.Parts) (*hub.Hooks, error) {
 		AlarmTopic: func() string { name, _ := shared.AlarmTopic(); return name },
 		Edition:    func(ctx context.Context) string { return historyEdition(ctx, shared) },
 		Users:      func() []users.User { return everybody(p) },
-		Upgraded: func() error {
-			return p.Actors.CheckLevel(actors.LevelSnapshots, "a dashboard's audience, its time zone, the dialect postgres and the range last-month")
-		},
-		KnowsYears: func() error {
-			return p.Actors.CheckLevel(actors.LevelCorrections, "a panel's comparison and the ranges this-year and last-year")
-		},
 	}
 	source := o.Catalog.Source()
 	configured, unreadable := ReadConfigured(p.Config.Dashboards)

@@ -17,7 +17,6 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/delivery/sinkapi"
-	"github.com/gemello/gemello/hub/claims"
 	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -321,21 +320,7 @@ func (m *Manager) store(ctx context.Context, c *change, by device.Audit) error {
 	if err := m.ensureAlarmTopic(ctx, c); err != nil {
 		return err
 	}
-	if c.MQTT != "" || c.MQTTTopic != "" {
-		// An older node would neither deliver its partitions nor protect the topic.
-		if err := m.o.Node.MQTTReady("MQTT sinks and actions with MQTT topics"); err != nil {
-			return fmt.Errorf("%w%.0w", err, errNotYet)
-		}
-	}
-	if c.HasNewMailOptions() {
-		if err := m.o.Node.CheckLevel(claims.AlarmLifeLevel, "the options time_zone and tags of e-mail sinks"); err != nil {
-			return fmt.Errorf("%w%.0w", err, errNotYet)
-		}
-	}
-	if err := m.admitTable(c); err != nil {
-		return err
-	}
-	if err := m.admitKafka(ctx, c, by); err != nil {
+	if err := m.introduceRegistry(ctx, c, by); err != nil {
 		return err
 	}
 	next := &definition.Stored{ID: strings.ToLower(rand.Text()), Created: m.o.Now().UTC()}
@@ -375,7 +360,7 @@ func (m *Manager) store(ctx context.Context, c *change, by device.Audit) error {
 		if err := checkStaysAlarmSink(values, c, by); err != nil {
 			return nil, err
 		}
-		s.Version = c.FormatVersion()
+		s.Version = definition.StoredVersion
 		s.SecretGenerated = c.out.Secret != "" || (latest != nil && latest.SecretGenerated && c.Secret == c.current.Secret)
 		if err := m.seal(&s, &c.Sink); err != nil {
 			return nil, err

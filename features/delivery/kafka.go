@@ -12,21 +12,12 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/hub/claims"
 	"github.com/gemello/gemello/sinks/definition"
 )
 
-// admitKafka checks that all nodes can run a Kafka sink, and moves the credentials of its registry from
-// the sink to the hub's registries.
-func (m *Manager) admitKafka(ctx context.Context, c *change, by device.Audit) (err error) {
-	if c.Kafka == "" {
-		return nil
-	}
-	// An older node would not deliver its partitions.
-	if err := m.o.Node.CheckLevel(claims.SchemasLevel, "Kafka sinks"); err != nil {
-		return fmt.Errorf("%w%.0w", err, errNotYet)
-	}
-	if c.Registry != "" {
+// introduceRegistry moves the credentials of a Kafka sink's registry from the sink to the hub's registries.
+func (m *Manager) introduceRegistry(ctx context.Context, c *change, by device.Audit) (err error) {
+	if c.Kafka != "" && c.Registry != "" {
 		c.Registry, err = m.o.Schemas.Introduce(ctx, c.Registry, by)
 	}
 	return err

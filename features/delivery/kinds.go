@@ -64,7 +64,7 @@ func (k *sinkKinds) build(d definition.Sink) (sinks.Sink, error) {
 	case definition.KindAction:
 		return action.New(d, action.Options{Hub: k.Actors, Metrics: k.actions, Logger: k.Logger, Now: k.Clock.Now})
 	case definition.KindMQTT:
-		return publish.New(d, publish.Options{Broker: k.broker, MaxMessage: hub.MQTTLimit(k.Config, k.Actors), Now: k.Clock.Now,
+		return publish.New(d, publish.Options{Broker: k.broker, MaxMessage: hub.MQTTLimit(k.Config), Now: k.Clock.Now,
 			Columns: func() []string { return fixedColumnNames(k.Actors, d.Topic) }})
 	case definition.KindKafka:
 		return kafka.New(d, kafka.Options{

@@ -9,8 +9,8 @@ import (
 	"github.com/gemello/gemello/sinks/definition"
 )
 
-// errNotYet marks a sink that is valid, but cannot be stored until an upgrade is finished or the hub
-// has a topic of alarm events.
+// errNotYet marks a sink that is valid, but cannot be stored until the hub has a topic of alarm events,
+// or a pipeline that gives the sink its key.
 var errNotYet = errors.New("the hub is not ready for the sink")
 
 // postponed is a sink of the configuration that waits because of errNotYet.
@@ -19,8 +19,8 @@ type postponed struct {
 	cause      error
 }
 
-// postpone keeps a configured sink for later, because neither an unfinished upgrade nor a topic's
-// name may keep a node from starting.
+// postpone keeps a configured sink for later, because a missing topic or pipeline must not keep
+// a node from starting.
 func (m *Manager) postpone(d definition.Sink, cause error) {
 	m.o.Logger.Warn("a sink of the configuration cannot be created yet; the node keeps trying", "sink", d.Name, "err", cause)
 	m.mu.Lock()

@@ -25,7 +25,7 @@ type nodeReport struct {
 	ID     string       `json:"id"`
 	Status sinks.Status `json:"status"` // Lost counts only what is not in the settings yet
 	Failed string       `json:"failed,omitempty"`
-	// Process is sinks.WorkerOptions.Process. It is empty for a release that cannot retry.
+	// Process is sinks.WorkerOptions.Process.
 	Process string `json:"process"`
 }
 

@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/gemello/gemello/api/rest"
@@ -20,7 +19,6 @@ import (
 // all nodes and outlasts them. It replaces a retry that is still running, which may have passed
 // some rows before the destination was repaired.
 func (m *Manager) Retry(ctx context.Context, name string, by device.Audit) error {
-	reports, _ := m.collect(ctx, []string{name})
 	var refusal error
 	err := m.update(ctx, name, "retry", by, func(s *definition.Stored) bool {
 		switch {
@@ -30,8 +28,6 @@ func (m *Manager) Retry(ctx context.Context, name string, by device.Audit) error
 			refusal = invalidf("sink %s publishes MQTT messages, which cannot be retried, because a late message could undo a newer one; write a new row to topic %s instead", name, s.Definition.Topic)
 		case s.Paused:
 			refusal = fmt.Errorf("%w: sink '%s' is paused; run %s first", rest.ErrConflict, name, shellword.Gemello("sink", "resume").Operands(name))
-		case slices.ContainsFunc(reports[name], func(r nodeReport) bool { return r.Process == "" }):
-			refusal = fmt.Errorf("%w: some nodes run a release that cannot retry dead letters; finish the upgrade first", rest.ErrConflict)
 		default:
 			refusal, s.Retry = nil, &definition.Retry{ID: strings.ToLower(rand.Text()), Started: m.o.Now().UTC()}
 		}

@@ -6,7 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
@@ -149,8 +148,7 @@ func (m *Manager) workerOptions(name string, s *definition.Stored, sink sinks.Si
 		Hub: m.o.Hub, Created: s.Created, Destination: s.Destination, Process: m.process,
 		Mine: func(p int32) bool { return m.o.Node.Runs((p + s.Shift) % m.o.Node.Partitions()) },
 		Log:  m.o.Log, Appender: m.o.Appender, DeadLetterTopic: eventlog.HubTopic(m.o.Hub, eventlog.TopicDeadLetter),
-		Upgraded: func() bool { return m.o.Node.SharedSettings().Has(settings.ProtectionsReady) },
-		Meters:   m.metrics.Of(name), Now: m.o.Now, Logger: m.o.Logger,
+		Meters: m.metrics.Of(name), Now: m.o.Now, Logger: m.o.Logger,
 	}
 }
 

@@ -8,12 +8,8 @@ import (
 	"github.com/gemello/gemello/sinks/definition"
 )
 
-// quietestShift returns the shift for a new sink: the one that the fewest sinks have. It returns 0 during a
-// rolling upgrade, because an earlier release ignores the shift, and no node might then deliver a partition.
+// quietestShift returns the shift for a new sink: the one that the fewest sinks have.
 func quietestShift(values map[string][]byte, partitions int32) int32 {
-	if values[settings.SnapshotsReady] == nil {
-		return 0
-	}
 	sinks := make([]int, partitions)
 	for key, value := range values {
 		if !strings.HasPrefix(key, settings.Sink) {

@@ -7,12 +7,8 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 )
 
-func TestNewSinksTakeTurnsOnceAllNodesAreUpgraded(t *testing.T) {
+func TestNewSinksTakeTurns(t *testing.T) {
 	values := map[string][]byte{settings.Sink + "old": []byte(`{"version":1}`)}
-	if got := quietestShift(values, 3); got != 0 {
-		t.Errorf("during an upgrade, the shift is %d", got)
-	}
-	values[settings.SnapshotsReady] = []byte("{}")
 	for i, want := range []int32{1, 2, 0, 1} {
 		if got := quietestShift(values, 3); got != want {
 			t.Fatalf("sink %d has the shift %d, want %d", i, got, want)

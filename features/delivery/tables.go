@@ -7,17 +7,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sinks/definition"
 )
-
-// checkTableLevel returns an error while a node may run a release that has neither upserts nor versions in files.
-func (m *Manager) checkTableLevel() error {
-	return m.o.Node.CheckLevel(actors.LevelCorrections, "the options upsert and versions of sinks")
-}
 
 // completeTable sets the options that the hub chooses by the pipelines which write the sink's topic.
 func (m *Manager) completeTable(ctx context.Context, c *change) error {
@@ -41,7 +35,7 @@ func (m *Manager) chooseVersions(c *change) {
 	switch {
 	case c.Versions == "" && isSameArchive:
 		c.Versions = c.current.Versions
-	case c.Versions == "" && m.o.Node.Catalog.IsCorrected(c.Topic) && m.checkTableLevel() == nil:
+	case c.Versions == "" && m.o.Node.Catalog.IsCorrected(c.Topic):
 		c.Versions = definition.VersionsOn
 	case c.KeepsTable() && !c.current.KeepsTable() && c.keepsPosition():
 		c.notef("the files so far have no versions, so the query for the table leaves out their rows; add --restart to write the topic's rows again")
@@ -98,15 +92,4 @@ func (k *sinkKinds) tablesOf(d *definition.Sink) func() (history.Reader, error) 
 		}
 		return k.needs.Tables(), nil
 	}
-}
-
-// admitTable checks that all nodes can run a sink with upserts or versions.
-func (m *Manager) admitTable(c *change) error {
-	if !c.KeepsTable() {
-		return nil
-	}
-	if err := m.checkTableLevel(); err != nil {
-		return fmt.Errorf("%w%.0w", err, errNotYet)
-	}
-	return nil
 }

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/partition/marks"
 	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/device"
@@ -31,7 +30,6 @@ func newAmendments(p *hub.Parts, needs Needs, past pastsql.Service, rewriting *r
 	o := amend.Options{
 		Store: rewriting.corrections, Deleted: rewriting.deletions, Reader: rewriting.Reader, Fleet: p.Actors.Registry, Types: needs.Types,
 		IsAlone: p.OtherNodes == nil, Trouble: p.Trouble,
-		Ready: func() error { return p.Actors.CheckLevel(actors.LevelCorrections, "corrections of the past") },
 		Mark: func(ctx context.Context, c corrections.Change, timesIn amend.TimesIn) error {
 			return markChange(ctx, p, c, timesIn)
 		},

@@ -19,13 +19,6 @@ import (
 	"github.com/gemello/gemello/persistence/history"
 )
 
-// The gate waits for the nodes that would show deleted rows, keep deleted latest values, or let imported
-// files expire by their dates.
-const (
-	editLevel = actors.BaseLevel + 2
-	editWhat  = "imports into the history and deletions from it"
-)
-
 // dropInterval is how often the node that records looks for deletions that hide nothing any more.
 const dropInterval = time.Hour
 
@@ -42,7 +35,9 @@ type editor struct {
 }
 
 // ready fails until all nodes know the stored changes of imports and erasures.
-func (e editor) ready() error { return e.p.Actors.CheckLevel(actors.LevelChanges, editWhat) }
+func (e editor) ready() error {
+	return e.p.Actors.CheckLevel(actors.LevelChanges, "imports into the history and deletions from it")
+}
 
 // Delete implements [editapi.Editor].
 func (e editor) Delete(ctx context.Context, id string, by device.Audit) (editapi.Deleted, error) {

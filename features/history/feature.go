@@ -9,7 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/lead"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
@@ -62,7 +61,7 @@ type Needs struct {
 // options of the recorder, for a fault test.
 func Feature(exports *Exports, needs Needs, adapt func(*recorder.Options)) hub.Feature {
 	return hub.Feature{
-		Name: "history", Gates: []actors.Gate{{Level: editLevel, What: editWhat}},
+		Name: "history",
 		Open: func(p *hub.Parts) (*hub.Hooks, error) { return open(p, exports, needs, adapt) },
 	}
 }

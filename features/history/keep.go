@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/internal/duration"
@@ -56,11 +55,6 @@ func (e editor) SetKeep(ctx context.Context, keep time.Duration, by device.Audit
 		return fmt.Errorf("%w: the configuration keeps the history for %s; for a shorter time, lower history.keep first", device.ErrArgument, duration.Format(configured))
 	case keep > maxKeep:
 		return fmt.Errorf("%w: the history can be kept for at most %s", device.ErrArgument, duration.Format(maxKeep))
-	}
-
-	// An earlier node would go on deleting files by its configuration.
-	if err := e.p.Actors.CheckLevel(actors.LevelCorrections, "changes of how long the history is kept"); err != nil {
-		return err
 	}
 
 	change := device.SettingChange{Setting: keepKey, Action: "put", Object: "history/keep (" + duration.Format(keep) + ")", Audit: by}

@@ -24,7 +24,7 @@ func Feature() hub.Feature { return hub.Feature{Name: "provisioning", Open: open
 
 func open(p *hub.Parts) (*hub.Hooks, error) {
 	shared, now := p.Actors.SharedSettings(), p.Clock.Now
-	enrolled := catalog.New(catalog.Options{Registry: p.Actors.Registry, Settings: shared, Sealer: p.Sealer, Now: now, IssuingReady: p.Actors.IdentityReady})
+	enrolled := catalog.New(catalog.Options{Registry: p.Actors.Registry, Settings: shared, Sealer: p.Sealer, Now: now})
 	links := hubs.New(hubs.Options{
 		Settings: shared, Registry: p.Actors.Registry, Sealer: p.Sealer, Hostnames: p.Config.Hostnames, Logger: p.Logger, Registerer: p.Registerer,
 		Dial: sockets.DialOrNil(p.Network),
@@ -34,7 +34,7 @@ func open(p *hub.Parts) (*hub.Hooks, error) {
 		Attester: &attest.Attester{Catalog: enrolled, Sealer: p.Sealer, Revoked: p.DeviceCAs.Revoked, Now: now, Skew: admission.ClockSkew},
 		Assigner: &assign.Assigner{Catalog: enrolled, Links: links, OwnHub: p.Config.Hostnames[0]},
 		Choose:   allocator.Choose, Issuer: p.Issuer,
-		Blocked: p.Actors.Revoked,
+		Blocked: p.Actors.Blocked,
 		Accepts: p.Access.Accepts, Throttle: p.Access.Limiter.Registration, Refused: p.Refused,
 		Now: now, Registerer: p.Registerer,
 	})

@@ -9,8 +9,7 @@
 //   - pubsubapi shows clients and topics, and publishes for users of the admin API.
 //
 // Other parts of the feature are the protocol in ingest/mqtt, the contract in ingest/mqtt/bus, the keys in
-// hub/config, and the command "gemello mqtt". actors/leaders.go has the rule by which older builds choose
-// the leader.
+// hub/config, and the command "gemello mqtt".
 //
 // Without mqtt.broker, the feature creates no topic and starts no goroutine.
 package pubsub

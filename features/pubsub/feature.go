@@ -52,7 +52,7 @@ func Feature(exports *Exports, wrap func(bus.Broker) bus.Broker) hub.Feature {
 		var admin pubsubapi.Options
 		if p.Config.MQTT.Broker {
 			var s *supervisor.Supervisor
-			role := p.Lead(lead.Job{Name: "mqtt broker", Run: func(ctx context.Context) { s.Sweep(ctx) }, StandsIn: p.Actors.StandsInForBroker})
+			role := p.Lead(lead.Job{Name: "mqtt broker", Run: func(ctx context.Context) { s.Sweep(ctx) }})
 			s = supervisor.Start(supervisorOptions(p, keeper, role))
 			exports.publisher = s
 			hooks = brokerHooks(p, s, keeper, shared)
@@ -60,7 +60,7 @@ func Feature(exports *Exports, wrap func(bus.Broker) bus.Broker) hub.Feature {
 				hooks.Broker = wrap(s)
 			}
 			admin = pubsubapi.Options{
-				Router: s.Router, NotReady: s.NotReady, Rights: keeper, Groups: p.Groups, MaxMessage: hub.MQTTLimit(p.Config, p.Actors),
+				Router: s.Router, NotReady: s.NotReady, Rights: keeper, Groups: p.Groups, MaxMessage: hub.MQTTLimit(p.Config),
 				Node: p.Node, Peers: p.Actors, Audit: p.Actors.SharedSettings().Audit, Now: p.Clock.Now,
 			}
 			hooks.Calls = pubsubapi.Calls(admin)
@@ -100,7 +100,6 @@ func supervisorOptions(p *hub.Parts, r router.Rights, role *lead.Role) superviso
 		Limits: state.Limits{RetainedBytes: shares.MQTTRetained, SessionBytes: shares.MQTTSessions},
 		Router: router.Options{
 			Log: p.Log, Rights: r, Refused: p.Refused, OrphanedWill: orphanedWills(p), LoginWill: loginWills(p), LogBytes: int64(logBytes),
-			Upgraded: func() bool { return p.Actors.SharedSettings().Has(settings.ProtectionsReady) },
 			// The router's appends take half as much again as its cache.
 			CacheBytes: shares.MQTTRouter / 3, SubscriptionBytes: shares.MQTTRouter / 2,
 			Pools: p.Pools, Logger: p.Logger, Registerer: p.Registerer, Now: p.Clock.Now,
@@ -112,8 +111,8 @@ func supervisorOptions(p *hub.Parts, r router.Rights, role *lead.Role) superviso
 func topics(hubName string) []backup.OwnedTopic {
 	const owner = "the MQTT broker"
 	return []backup.OwnedTopic{
-		{TopicSpec: eventlog.MQTTLogTopic(hubName, 0, 0), Owner: owner, Level: actors.LevelMQTT},
-		{TopicSpec: eventlog.MQTTStateTopic(hubName), Owner: owner, Level: actors.LevelMQTT, Backup: backupfile.KindMQTT},
+		{TopicSpec: eventlog.MQTTLogTopic(hubName, 0, 0), Owner: owner},
+		{TopicSpec: eventlog.MQTTStateTopic(hubName), Owner: owner, Backup: backupfile.KindMQTT},
 	}
 }
 

@@ -13,7 +13,6 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/hub"
-	"github.com/gemello/gemello/hub/claims"
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/schemas"
 )
@@ -23,8 +22,7 @@ const maxBody = 256 << 10
 
 // Feature returns the management of schema registries.
 func Feature() hub.Feature {
-	gate := actors.Gate{Level: claims.SchemasLevel, What: "Avro, schema registries and Kafka sinks"}
-	return hub.Feature{Name: "schema registries", Gates: []actors.Gate{gate}, Open: func(p *hub.Parts) (*hub.Hooks, error) {
+	return hub.Feature{Name: "schema registries", Open: func(p *hub.Parts) (*hub.Hooks, error) {
 		h := handlers{p.Schemas, p.Actors}
 		return &hub.Hooks{AdminRoutes: func(*api.Admin) []rest.Route {
 			const path = "schema-registries"

@@ -14,8 +14,6 @@ type campaignsAdapter struct {
 	campaigns *fleet.Campaigns
 	images    *Catalog
 	baseURL   string
-	// identityReady is the upgrade gate of device groups.
-	identityReady func(what string) error
 }
 
 func campaignState(v fleet.CampaignView, err error) (campaignapi.State, error) {

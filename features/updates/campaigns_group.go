@@ -30,9 +30,6 @@ func (g groupCampaigns) Image(ctx context.Context, name, version string) (campai
 }
 
 func (g groupCampaigns) Create(ctx context.Context, c campaign.Campaign, audit device.Audit) (campaignapi.State, error) {
-	if err := g.all.identityReady("a campaign for a group of devices"); err != nil {
-		return campaignapi.State{}, err
-	}
 	c.LimitTo(g.condition)
 	return g.all.Create(ctx, c, audit)
 }

@@ -27,7 +27,7 @@ func Feature(gateway hawkbit.Gateway) hub.Feature {
 		p.Actors.Campaigns.SetImageCheck(func(ctx context.Context, image campaign.Image) bool {
 			return errors.Is(images.Check(ctx, image), ErrMissing)
 		})
-		campaigns := campaignsAdapter{p.Actors.Campaigns, images, BaseURL(p), p.Actors.IdentityReady}
+		campaigns := campaignsAdapter{p.Actors.Campaigns, images, BaseURL(p)}
 		return &hub.Hooks{
 			AdminRoutes: func(a *api.Admin) []rest.Route {
 				return slices.Concat(updateapi.Routes(images, a.Endless), campaignapi.Routes(campaigns, p.Actors, a.Now, a.View))

@@ -76,7 +76,7 @@ func (s *Store) CreateUser(ctx context.Context, a users.Account, by device.Audit
 	if slices.ContainsFunc(s.o.LogUsers(ctx), sameName) {
 		return fmt.Errorf("%w: the user name %q is reserved, because the log has a user with that name for Kafka clients; choose another name", device.ErrArgument, a.Name)
 	}
-	value, err := s.sealRights(a)
+	value, err := seal(s.o.Sealer, a)
 	if err != nil {
 		return err
 	}
@@ -112,7 +112,7 @@ func (s *Store) UpdateUser(ctx context.Context, name string, change func(users.U
 		if a.User, err = change(a.User); err != nil {
 			return nil, err
 		}
-		value, err := s.sealRights(a)
+		value, err := seal(s.o.Sealer, a)
 		return []settings.Entry{{Key: key, Value: value, Audit: auditedRights("update", a.User, by)}}, err
 	})
 	return a, err
@@ -169,20 +169,6 @@ func auditedRights(action string, u users.User, by device.Audit) *device.Setting
 		change.Object += " writable-tags=" + strings.Join(u.WritableTags, ",")
 	}
 	return change
-}
-
-// sealRights is seal for an account with new rights, which all nodes must be able to read.
-func (s *Store) sealRights(a users.Account) ([]byte, error) {
-	var tooNew string
-	switch {
-	case len(a.WritableTags) > 0 && !s.o.Settings.Has(settings.ProtectionsReady):
-		tooNew = "writable tags"
-	case len(a.GroupTopics) > 0 && !s.o.Settings.Has(settings.CorrectionsReady):
-		tooNew = "group topics"
-	default:
-		return seal(s.o.Sealer, a)
-	}
-	return nil, fmt.Errorf("%s cannot be used until all nodes are upgraded; the log names the nodes that the hub waits for%.0w", tooNew, device.ErrUnavailable)
 }
 
 // seal returns the stored form of an account.

@@ -28,11 +28,6 @@ func (c cluster) Nodes() bridge.Nodes {
 			nodes.Others = append(nodes.Others, r.Node)
 		}
 	}
-	self, others := c.node.Processes()
-	nodes.Leaving = self.Leaving && c.node.HasOthers()
-	for i := range others {
-		// Sequence numbers and the ledger came with the same release.
-		nodes.Outdated = nodes.Outdated || !others[i].Numbers
-	}
+	nodes.Leaving = c.node.IsLeaving() && c.node.HasOthers()
 	return nodes
 }

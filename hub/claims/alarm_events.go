@@ -74,9 +74,6 @@ func (c Topics) CheckAlarmTopic(ctx context.Context) (string, error) {
 
 // checkClaim returns why the hub cannot begin to use alarms with a topic, or nil.
 func (c Topics) checkClaim(ctx context.Context, topic string) error {
-	if err := c.Node.CheckLevel(actors.LevelAlarms, "alarm rules, alarm sinks and e-mail sinks"); err != nil {
-		return err
-	}
 	state := eventlog.AlarmStateTopic(c.Hub).Name
 	switch partitions, err := c.partitionsOf(ctx, state); {
 	case err != nil:

@@ -23,16 +23,10 @@ type Topics struct {
 }
 
 // Claim reserves the names of topics, unless the hub has done so. From then on only nodes can read or write
-// such topics. If a name is in use, the error wraps device.ErrArgument. During an upgrade it wraps
-// device.ErrUnavailable.
+// such topics. If a name is in use, the error wraps device.ErrArgument.
 func (c Topics) Claim(ctx context.Context, topics ...backup.OwnedTopic) error {
 	if topics = c.unclaimed(topics); len(topics) == 0 {
 		return nil
-	}
-	for _, t := range topics {
-		if err := c.Node.CheckLevel(t.Level, t.Owner); err != nil {
-			return err
-		}
 	}
 	return c.Node.TransactSettings(ctx, func(values map[string][]byte) (entries []settings.Entry, _ error) {
 		missing := c.unclaimed(topics) // another node may have been faster

@@ -64,7 +64,7 @@ func (s Store) Check(topic string, tie group.Tie) error {
 		}
 	}
 
-	return s.Node.CheckLevel(actors.LevelCorrections, "ties of topics")
+	return nil
 }
 
 // Set stores a checked tie for an existing topic. The zero value removes the tie, also of a deleted topic.

@@ -19,14 +19,13 @@ type hub struct {
 	t        testing.TB
 	upgraded bool
 
-	mu       sync.Mutex // guards the following
-	ledger   []byte
-	running  map[string]bool
-	leaving  map[string]bool
-	outdated bool
-	names    map[string]string
-	stored   []string // "device body"
-	letters  []Refusal
+	mu      sync.Mutex // guards the following
+	ledger  []byte
+	running map[string]bool
+	leaving map[string]bool
+	names   map[string]string
+	stored  []string // "device body"
+	letters []Refusal
 }
 
 func newHub(t testing.TB) *hub {
@@ -131,7 +130,7 @@ func (n *node) UpdateLedger(_ context.Context, change func([]byte) ([]byte, erro
 
 func (n *node) Nodes() (nodes Nodes) {
 	n.with(func() {
-		nodes = Nodes{Outdated: n.outdated, Leaving: n.leaving[n.name]}
+		nodes = Nodes{Leaving: n.leaving[n.name]}
 		nodes.Others = slices.DeleteFunc(slices.Collect(maps.Keys(n.running)), func(name string) bool { return name == n.name })
 	})
 	return nodes

@@ -33,11 +33,10 @@ type Cluster interface {
 
 // Nodes is what a node currently knows of the hub's nodes.
 type Nodes struct {
-	Others   []string // the names of the other nodes that are running and can store messages
-	Outdated bool     // another node runs a release without a ledger
-	Leaving  bool     // this node is about to stop, and others remain
-	NoLog    bool     // this node cannot reach the log
-	Aside    bool     // this node is cut off from other nodes, which take over its work
+	Others  []string // the names of the other nodes that are running and can store messages
+	Leaving bool     // this node is about to stop, and others remain
+	NoLog   bool     // this node cannot reach the log
+	Aside   bool     // this node is cut off from other nodes, which take over its work
 }
 
 // ManagerOptions are the options of a Manager. Hub, Node and Cluster are required.
@@ -182,10 +181,7 @@ func planned(p *planner, stored []byte) ([]byte, error) {
 // planner returns a planner for the present state of the nodes and of this node's sessions.
 func (m *Manager) planner(l *ledger, nodes Nodes) *planner {
 	now := time.Now()
-	p := &planner{
-		self: m.Node, leaving: nodes.Leaving, upgraded: m.Upgraded, outdated: nodes.Outdated,
-		settled: now.Sub(m.started) >= m.Settle,
-	}
+	p := &planner{self: m.Node, leaving: nodes.Leaving, upgraded: m.Upgraded}
 	absent := map[string]time.Time{}
 	for _, r := range l.Sessions {
 		// A node that is cut off cannot tell whether the others are missing.
@@ -196,9 +192,10 @@ func (m *Manager) planner(l *ledger, nodes Nodes) *planner {
 		}
 	}
 	m.absent = absent
+	settled := now.Sub(m.started) >= m.Settle // the node knows all other nodes by now
 	p.running = func(node string) bool {
 		since, missing := absent[node]
-		return !missing || !p.settled || now.Sub(since) < absentFor
+		return !missing || !settled || now.Sub(since) < absentFor
 	}
 	for _, b := range m.bridges {
 		s := m.sessions[b.key()]
@@ -222,9 +219,9 @@ func (m *Manager) apply(ctx context.Context, p *planner, l *ledger) {
 				s.bridge.Logger.Info("ended an old session at the broker", "broker", key.Broker, "client_id", key.ClientID)
 			}
 			m.stop(key)
-		case r.State == stateEnding && (key.ClientID != legacyClientID || !p.outdated):
+		case r.State == stateEnding:
 			s.end()
-		case r.State == stateEnding, s.isEnding(), p.leaving:
+		case s.isEnding(), p.leaving:
 			m.stop(key)
 		}
 	}

@@ -140,21 +140,6 @@ func TestTheOldSessionEndsEvenIfAnUnknownSubscriptionStaysBusy(t *testing.T) {
 	}
 }
 
-func TestARollingUpgradeSparesTheOldSessionUntilItsEnd(t *testing.T) {
-	h, b := newSessionTest(t)
-	b.resume(legacyClientID, "$share/gemello/tele/+/SENSOR")
-	b.publish("tele/plug/SENSOR", numbers(0, 5)...)
-	h.upgraded, h.outdated = true, true
-	n := h.start("a", h.bridge(b, "x", tasmota))
-	eventually(t, "the node is subscribed", func() bool { return strings.Contains(string(n.Ledger()), string(stateSubscribed)) })
-	if l, _ := decodeLedger(n.Ledger()); l.get(sessionKey{n.bridges[0].address, legacyClientID}).Node != "" {
-		t.Fatal("the node has taken the session of a node that still runs the earlier release")
-	}
-	h.with(func() { h.outdated = false })
-	h.awaitSessions("hub:x:a")
-	h.expect(messagesOf("plug", 0, 5)...)
-}
-
 func TestAnInheritedSessionDeliversNothingTwice(t *testing.T) {
 	h, b := newSessionTest(t)
 	b.resume("mine", "$share/gemello/+/+/SENSOR")

@@ -16,7 +16,7 @@ import "slices"
 //  3. A node ends the sessions that it holds but no longer wants, and those of nodes that are not
 //     running. It does so only while its own bridges are subscribed, so that the broker always has
 //     a subscriber for new messages.
-//  4. The session of earlier releases is ended once no node runs such a release.
+//  4. The session of a release without a ledger is ended in the same way.
 //
 // A session on a broker for which no node has a bridge stays untouched. The operator may have
 // removed the bridge only for a while, for example to take a backup.
@@ -29,8 +29,6 @@ type planner struct {
 	ended   []sessionKey // sessions that this node has ended
 
 	upgraded bool // the hub has run a release without a ledger
-	outdated bool // some node runs such a release
-	settled  bool // the node has been up long enough to know all other nodes
 }
 
 // plannedBridge is a bridge with the state of its session on this node.
@@ -147,17 +145,14 @@ func (p *planner) leave(l *ledger, b plannedBridge) {
 	}
 }
 
-// recordLegacy records the session that a bridge had in a release without a ledger. While a node
-// still runs such a release, that node can create the session again.
+// recordLegacy records the session that a bridge had in a release without a ledger.
 func (p *planner) recordLegacy(l *ledger, b *Bridge) {
-	first := p.upgraded && !slices.Contains(l.Upgraded, b.address)
-	if b.ClientID != "" || !first && !p.outdated {
+	if b.ClientID != "" || !p.upgraded || slices.Contains(l.Upgraded, b.address) {
 		return
 	}
-	if first {
-		l.Upgraded = append(l.Upgraded, b.address)
-		l.Upgraded = l.Upgraded[max(0, len(l.Upgraded)-maxSessions):]
-	}
+	l.Upgraded = append(l.Upgraded, b.address)
+	l.Upgraded = l.Upgraded[max(0, len(l.Upgraded)-maxSessions):]
+
 	key := sessionKey{b.address, legacyClientID}
 	r := l.get(key)
 	if r == nil {
@@ -185,9 +180,6 @@ func (p *planner) leftToOthers(l *ledger, r *sessionRecord) bool {
 
 // mayEnd reports whether this node can end a session without losing messages.
 func (p *planner) mayEnd(l *ledger, r *sessionRecord) bool {
-	if r.ClientID == legacyClientID && (p.outdated || !p.settled) {
-		return false
-	}
 	bridges := p.onBroker(r.Broker)
 	if b := successorOf(r, bridges); b != nil && b.subscribed {
 		return true

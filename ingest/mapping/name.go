@@ -115,14 +115,6 @@ func checkPath(path string) error {
 // JoinsNames reports whether the names of sensors have several parts.
 func (p *Pattern) JoinsNames() bool { return len(p.parts) > 1 }
 
-// IsBasic reports whether a name is one level of the topic or one member, which earlier releases require.
-func (p *Pattern) IsBasic() bool {
-	if len(p.parts) != 1 || p.byKeys {
-		return false
-	}
-	return p.parts[0].path != "" || p.parts[0].placeholder == deviceIDName
-}
-
 // namer finds the names in one publication.
 type namer struct {
 	parts []namePart

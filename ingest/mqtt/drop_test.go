@@ -27,7 +27,7 @@ func TestAnOversizedRetainedMessageClearsTheOldValue(t *testing.T) {
 }
 
 func TestARaisedLimitAppliesToSubscribersButNotToTelemetry(t *testing.T) {
-	f := startBroker(t, func(o *Options) { o.MaxMessage = func() int { return bus.MaxMessage } })
+	f := startBroker(t, func(o *Options) { o.MaxMessage = bus.MaxMessage })
 	c, l, s := f.device(hello{level: level5})
 	body := strings.Repeat("x", bus.MaxMessage)
 	c.publish(2, "a", 1, body)

@@ -18,7 +18,7 @@ func TestGroupTopicsOpenNoRecordsAndNoTopicOfTheHub(t *testing.T) {
 	}
 
 	if u.RecordFormat() <= TagsRecordFormat {
-		t.Errorf("an earlier release would accept the format %d, and drop the group topics", u.RecordFormat())
+		t.Errorf("a user with group topics has the format %d", u.RecordFormat())
 	}
 }
 

@@ -11,16 +11,15 @@ const SettingPrefix = "user/"
 // The versions of [Record] (docs/internals/formats/users.md).
 const (
 	RecordFormat = 1
-	// LimitedRecordFormat is the version for a user who is limited to devices. An earlier build refuses
-	// the version. It would ignore the member devices, and show that user all devices.
+	// LimitedRecordFormat is the version for a user who is limited to devices.
 	LimitedRecordFormat = 2
-	// TagsRecordFormat is the version for a user with writable tags, which an earlier build would ignore.
+	// TagsRecordFormat is the version for a user with writable tags.
 	TagsRecordFormat = 3
-	// GroupTopicsRecordFormat is the version for a user with group topics, which an earlier build would drop.
+	// GroupTopicsRecordFormat is the version for a user with group topics.
 	GroupTopicsRecordFormat = 4
 )
 
-// RecordFormat returns the version in which the user is stored.
+// RecordFormat returns the version in which the user is stored. A reader accepts no other version for that user.
 func (u User) RecordFormat() int {
 	switch {
 	case len(u.GroupTopics) > 0:

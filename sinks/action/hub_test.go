@@ -31,7 +31,6 @@ type testHub struct {
 	mu      sync.Mutex // guards the following
 	core    *devices.Core
 	effects []string // device and body of each patch, message and method call
-	ready   error
 }
 
 func newTestHub(t *testing.T, now func() time.Time) *testHub {
@@ -65,12 +64,6 @@ func (h *testHub) append(kind, id string, body []byte, headers []partition.Heade
 }
 
 func (h *testHub) TopicsReady() error { return nil }
-
-func (h *testHub) ActionsReady() error {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return h.ready
-}
 
 func (h *testHub) FedByTwinChanges(string) bool { return h.fromTwins }
 

@@ -82,13 +82,7 @@ func (w *writer) awaitToken(r *row) bool {
 func (w *writer) act(r *row) error {
 	retry := pause.Backoff{First: minRetry, Max: maxRetry}
 	for attempt := 1; ; attempt++ {
-		var err error
-		if attempt > 1 { // a node with an earlier build may have joined, and would apply a repeat
-			err = w.Hub.ActionsReady()
-		}
-		if err == nil {
-			err = w.Hub.Act(w.ctx, &r.action)
-		}
+		err := w.Hub.Act(w.ctx, &r.action)
 		if err == nil || isAnswer(err) {
 			return err
 		}

@@ -21,8 +21,6 @@ const ActorPrefix = "sink:"
 
 // Hub carries out actions. Its methods are called from many goroutines at once.
 type Hub interface {
-	// ActionsReady returns an error while a node of the hub cannot drop repeated actions.
-	ActionsReady() error
 	// TopicsReady returns an error if the hub cannot send messages and method calls on MQTT topics.
 	TopicsReady() error
 	// Act applies an action unless it is a repeat. The errors are those of package device.

@@ -43,8 +43,8 @@ func (t topicTemplates) render(record *sinks.Record) (on topics, err error) {
 
 // ready returns why the hub cannot carry out the sink's actions, or nil.
 func (s *Sink) ready() error {
-	if err := s.Hub.ActionsReady(); err != nil || s.topics.topic == nil {
-		return err
+	if s.topics.topic == nil {
+		return nil
 	}
 	return s.Hub.TopicsReady()
 }

@@ -357,15 +357,6 @@ func TestALoopIsReportedBelowTheRateLimit(t *testing.T) {
 	}
 }
 
-func TestActionsWaitForOldNodes(t *testing.T) {
-	withRig(t, definition.Sink{Action: "twin"}, func(r *rig) {
-		r.hub.ready = errors.New("upgrade node b")
-		if _, err := r.sink.Open(r.Context(), sinks.Partition{}); !errors.Is(err, r.hub.ready) || r.sink.Check(r.Context()) == nil {
-			t.Errorf("Open returned %v", err)
-		}
-	})
-}
-
 func TestIdleDevicesAreForgotten(t *testing.T) {
 	l, now := newLimiter(1, time.Second), time.Unix(0, 0)
 	for i := range 10 * minPrune {

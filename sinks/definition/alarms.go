@@ -20,10 +20,6 @@ const maxTags = 10
 // NoCA is the value of SMTPCA, KafkaCA and KafkaCert that removes the stored certificates.
 const NoCA = "none"
 
-// HasNewMailOptions reports whether the sink has one of the options that the first release with e-mail
-// sinks lacks.
-func (s *Sink) HasNewMailOptions() bool { return s.TimeZone != "" || len(s.Tags) > 0 }
-
 // validateAlarms checks the options of alarm sinks and e-mail sinks.
 func (s *Sink) validateAlarms() *Error {
 	switch {

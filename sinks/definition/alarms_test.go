@@ -51,14 +51,14 @@ func TestAMailPasswordIsKeptOnlyForTheSameServer(t *testing.T) {
 	}
 }
 
-func TestAnAlarmSinkIsStoredInVersion3(t *testing.T) {
+func TestAnAlarmSinkOfVersion3ReadsBack(t *testing.T) {
 	const stored = `{"version":3,"id":"abc","definition":{"name":"s","topic":"alarm-events","from":"now","alarms":true,"consoleUrl":"https://h",` +
 		`"email":["a@x.org"],"sender":"b@x.org","smtpPlain":true},"sealed":"AQI=","kind":"email","destination":"d","created":"2030-01-02T03:04:05Z"}`
 	s, err := DecodeStored([]byte(stored))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if again, _ := json.Marshal(s); string(again) != stored || s.Definition.FormatVersion() != 3 {
-		t.Errorf("got %s, which needs version %d", again, s.Definition.FormatVersion())
+	if again, _ := json.Marshal(s); string(again) != stored {
+		t.Errorf("got %s", again)
 	}
 }

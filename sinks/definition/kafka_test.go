@@ -69,7 +69,7 @@ func TestAKafkaPasswordIsKeptOnlyForTheSameReceiver(t *testing.T) {
 	}
 }
 
-func TestAKafkaSinkNeedsVersion6(t *testing.T) {
+func TestAKafkaSinkOfVersion6ReadsBack(t *testing.T) {
 	const stored = `{"version":6,"id":"abc","definition":{"name":"s","topic":"t","format":"avro","kafka":"b:1","kafkaTopic":"u","registry":"https://r"},` +
 		`"sealed":"AQI=","kind":"kafka","destination":"b:1, topic u","created":"2030-01-02T03:04:05Z",` +
 		`"fields":[{"column":"a-b","type":"bigint","avro":"a_b"}],"ownLog":true}`
@@ -77,7 +77,7 @@ func TestAKafkaSinkNeedsVersion6(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if again, _ := json.Marshal(s); string(again) != stored || s.Definition.FormatVersion() != 6 || s.Definition.Destination() != s.Destination {
-		t.Errorf("%s needs version %d", again, s.Definition.FormatVersion())
+	if again, _ := json.Marshal(s); string(again) != stored || s.Definition.Destination() != s.Destination {
+		t.Errorf("got %s", again)
 	}
 }

@@ -6,46 +6,9 @@ import (
 	"time"
 )
 
-// The versions of the format of [Stored] (docs/internals/formats/settings.md).
-const (
-	StoredVersion = 1
-	// storedVersion2 adds the options Headers, S3SessionToken and S3Addressing.
-	storedVersion2 = 2
-	// storedVersion3 adds alarm sinks, including all e-mail sinks.
-	storedVersion3 = 3
-	// storedVersion4 adds MQTT sinks, and the MQTT topics of actions.
-	storedVersion4 = 4
-	// storedVersion5 adds the options TimeZone and Tags.
-	storedVersion5 = 5
-	// storedVersion6 adds Kafka sinks.
-	storedVersion6 = 6
-	// storedVersion7 adds the options Upsert and Versions.
-	storedVersion7 = 7
-)
-
-// FormatVersion returns the oldest version of [Stored] that has all options of the definition. In a
-// rolling upgrade, an older node thus runs the sinks that it understands, and no others.
-func (s *Sink) FormatVersion() int {
-	if s.KeepsTable() {
-		return storedVersion7
-	}
-	if s.Kafka != "" {
-		return storedVersion6
-	}
-	if s.HasNewMailOptions() {
-		return storedVersion5
-	}
-	if s.MQTT != "" || s.MQTTTopic != "" {
-		return storedVersion4
-	}
-	if s.Alarms {
-		return storedVersion3
-	}
-	if s.Headers != "" || s.S3SessionToken != "" || s.S3Addressing != "" {
-		return storedVersion2
-	}
-	return StoredVersion
-}
+// StoredVersion is the version of the format of [Stored] (docs/internals/formats/settings.md). Each earlier
+// version lacks only some of its options.
+const StoredVersion = 7
 
 // Stored is a sink as the hub's settings hold it.
 type Stored struct {
@@ -106,7 +69,7 @@ func DecodeStored(value []byte) (*Stored, error) {
 	if err := json.Unmarshal(value, s); err != nil {
 		return nil, fmt.Errorf("cannot parse the stored sink definition: %w", err)
 	}
-	if s.Version < StoredVersion || s.Version > storedVersion7 {
+	if s.Version < 1 || s.Version > StoredVersion {
 		return nil, fmt.Errorf("the sink is stored in format version %d, which this release cannot read; upgrade this node", s.Version)
 	}
 	return s, nil

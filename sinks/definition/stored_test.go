@@ -22,41 +22,28 @@ func TestTheStoredFormKeepsItsBytes(t *testing.T) {
 	}
 }
 
-func TestAnMQTTSinkNeedsVersion4(t *testing.T) {
+func TestAnMQTTSinkOfVersion4ReadsBack(t *testing.T) {
 	const stored = `{"version":4,"id":"abc","definition":{"name":"s","topic":"t","mqtt":"r/{{a}}","retain":true,"qos":"1"},"sealed":"AQI=",` +
 		`"kind":"mqtt","destination":"r/{{a}}","created":"2030-01-02T03:04:05Z"}`
 	s, err := DecodeStored([]byte(stored))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if again, _ := json.Marshal(s); string(again) != stored || s.Definition.FormatVersion() != 4 {
-		t.Errorf("%s needs version %d", again, s.Definition.FormatVersion())
+	if again, _ := json.Marshal(s); string(again) != stored {
+		t.Errorf("got %s", again)
 	}
 }
 
-func TestOnlyTheNewerOptionsNeedVersion2(t *testing.T) {
-	for option, want := range map[string]int{"authorization": 1, "headers": 2, "s3SessionToken": 2, "s3Addressing": 2} {
+func TestTheOptionsOfVersion2ReadBack(t *testing.T) {
+	for _, option := range []string{"authorization", "headers", "s3SessionToken", "s3Addressing"} {
 		stored := `{"version":2,"id":"abc","definition":{"name":"s","topic":"t","` + option + `":"x"},"sealed":"AQI=",` +
 			`"kind":"files","destination":"d","created":"2030-01-02T03:04:05Z"}`
 		s, err := DecodeStored([]byte(stored))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if again, _ := json.Marshal(s); string(again) != stored || s.Definition.FormatVersion() != want {
-			t.Errorf("%s needs version %d, want %d", again, s.Definition.FormatVersion(), want)
-		}
-	}
-}
-
-func TestUpsertsAndVersionsNeedVersion7(t *testing.T) {
-	for want, sinks := range map[int][]Sink{
-		1: {{Files: "f", Versions: VersionsOff}},
-		7: {{Files: "f", Versions: VersionsOn}, {Kafka: LocalKafka, Upsert: true}},
-	} {
-		for _, s := range sinks {
-			if got := s.FormatVersion(); got != want {
-				t.Errorf("%+v needs version %d, want %d", s, got, want)
-			}
+		if again, _ := json.Marshal(s); string(again) != stored {
+			t.Errorf("got %s", again)
 		}
 	}
 }

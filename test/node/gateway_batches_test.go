@@ -5,14 +5,11 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/registry"
-	"github.com/gemello/gemello/actors/settings"
-	"github.com/gemello/gemello/cluster/peers"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/gateways/forwarded"
 	"github.com/gemello/gemello/hub/admission"
@@ -159,37 +156,17 @@ func TestARepeatAfterARestartAppendsWhatIsMissing(t *testing.T) {
 	}
 }
 
-// No batch is taken while a node of an earlier build runs. Then the first attempt stalls on one node, and
-// appends only after the repeat on another node has ended its uplink. The last repeat follows a failover.
+// The first attempt stalls on one node, and appends
+// only after the repeat on another node has ended its uplink. The last repeat follows a failover.
 func TestBatchesAreTakenOnceOnThreeNodes(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
 	c := hubtest.NewCluster(t)
-	hubtest.PutSetting(t, c.Log, settings.Entry{Key: settings.Hub, Value: []byte(`{"id":"07"}`)})
-	dir := t.TempDir()
-	c.Announce = func(m *peers.Member) { m.Edge, m.Updates = false, false }
-	old := c.Start("a", dir)
-	c.Announce = nil
-	hubtest.Eventually(t, "the old node's address", func() bool { return len(old.SharedSettings().AdvertisedProcesses(time.Now())) == 1 })
-	b := c.Start("b", t.TempDir())
+	a, b := c.Start("a", t.TempDir()), c.Start("b", t.TempDir())
 	s := newSite(t, c.Log, b)
-	if err := b.FollowUpgrade(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := s.open(b, b, func() {}).Take(s.payload(false)); err == nil || b.EdgeReady() {
-		t.Fatalf("a batch was taken during the upgrade: %v", err)
-	}
-	if _, err := b.CreateJob(t.Context(), device.Job{ID: "j", Type: device.JobMessage, Condition: "*"}, device.Audit{}); err == nil || !strings.Contains(err.Error(), "these nodes: a") {
-		t.Fatalf("a message job was not rejected during the upgrade: %v", err)
-	}
-	if b.UpdatesReady() {
-		t.Fatal("campaigns are allowed during the upgrade")
-	}
-	c.Stop("a")
-	a, third := c.Start("a", dir), c.Start("c", t.TempDir())
-	hubtest.Eventually(t, "the end of the upgrade", func() bool { return a.EdgeReady() && b.EdgeReady() && third.EdgeReady() && len(b.Reach()) == 3 })
-	hubtest.Eventually(t, "campaigns to be allowed", b.UpdatesReady)
+	third := c.Start("c", t.TempDir())
+	hubtest.Eventually(t, "three nodes", func() bool { return len(b.Reach()) == 3 })
 
 	first := lossy{a, make(chan struct{}), make(chan struct{})}
 	u, payload, failed := s.open(a, first, func() { time.AfterFunc(200*time.Millisecond, func() { close(first.proceed) }) }), s.payload(false), make(chan struct{})

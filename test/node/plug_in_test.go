@@ -10,12 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/backup"
 	"github.com/gemello/gemello/actors/lead"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api"
-	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
@@ -27,12 +25,10 @@ import (
 	"github.com/gemello/gemello/persistence/logtest"
 )
 
-// The guest book is a feature with a gate, a topic and a leader. Each leader signs the book.
-const guestBookLevel = actors.BaseLevel + 1000 // a real feature takes the next free level
-
+// guestBook is a feature with a topic and a leader. Each leader signs the book.
 func guestBook() hub.Feature {
 	return hub.Feature{
-		Name: "guest book", Topics: guestBookTopics, Gates: []actors.Gate{{Level: guestBookLevel, What: "the guest book"}},
+		Name: "guest book", Topics: guestBookTopics,
 		Open: func(p *hub.Parts) (*hub.Hooks, error) {
 			p.Lead(lead.Job{Name: "guest book", Run: func(ctx context.Context) {
 				if signGuestBook(ctx, p) == nil { // otherwise the node calls Run again
@@ -46,7 +42,7 @@ func guestBook() hub.Feature {
 
 func guestBookTopics(hubName string) []backup.OwnedTopic {
 	spec := eventlog.TopicSpec{Name: eventlog.HubTopic(hubName, "guests"), Partitions: 1, Compacted: true, Internal: true}
-	return []backup.OwnedTopic{{TopicSpec: spec, Owner: "the guest book", Level: guestBookLevel, Backup: backupfile.KindTopic}}
+	return []backup.OwnedTopic{{TopicSpec: spec, Owner: "the guest book", Backup: backupfile.KindTopic}}
 }
 
 func signGuestBook(ctx context.Context, p *hub.Parts) error {
@@ -132,30 +128,21 @@ func TestANewFeaturesTopicIsHiddenAndSurvivesARestore(t *testing.T) {
 	n.awaitGuest("b")
 }
 
-func TestANewFeatureWaitsForTheUpgradeAndLeadsOnANodeOfItsOwn(t *testing.T) {
+func TestANewFeatureLeadsOnANodeOfItsOwn(t *testing.T) {
 	slowInParallel(t)
 	address := logtest.Serve(t, logtest.Options{}).Addr()
 	location := t.TempDir()
-	start := func(name string, added ...hub.Feature) guestNode {
+	start := func(name string) guestNode {
 		c := historyConfig(t, address)
 		c.Cluster.Listen, c.History.Location, c.Log.Partitions = "127.0.0.1:0", location, 1
-		n := startGuestNode(t, name, c, append(features.All(features.Options{}), added...)...)
+		n := startGuestNode(t, name, c, append(features.All(features.Options{}), guestBook())...)
 		hubtest.Eventually(t, "the address of "+name, func() bool { return n.parts.Actors.Setting(settings.Member+n.parts.Actors.Process()) != nil })
 		return n
 	}
-	old := start("a")
-	b := start("b", guestBook())
-	hubtest.Eventually(t, "a refusal that names the old node", func() bool {
-		err := signGuestBook(t.Context(), b.parts)
-		if !errors.Is(err, device.ErrUnavailable) {
-			t.Fatalf("during the upgrade, the error is %v", err)
-		}
-		return strings.HasSuffix(err.Error(), "these nodes: a")
-	})
-	old.Stop()
+	b := start("b")
 	b.awaitGuest("b")
-	start("a", guestBook())
-	start("c", guestBook())
+	start("a")
+	start("c")
 	hubtest.Eventually(t, "one leader on each node", func() bool {
 		health := wiretest.AnswerOf[struct{ Components []api.Component }](b.Node, "GET", "/health", "")
 		return slices.ContainsFunc(health.Components, func(c api.Component) bool {

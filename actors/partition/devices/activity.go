@@ -16,10 +16,6 @@ const (
 	activityBatch = 512
 )
 
-// DeferActivity lets the core write activity records, which all nodes must be able to read. Until
-// then, the core writes the whole document whenever telemetry moves the last activity.
-func (d *Core) DeferActivity() { d.activity.deferred = true }
-
 // findSender returns what telemetry needs of a document. It does not keep the key.
 func (d *Core) findSender(key string) (sender, error) {
 	_, s, err := d.findInSlot(d.activity.slotOf(key), key)
@@ -79,20 +75,14 @@ func (d *Core) noteActivity(r *partition.Record, from *origin) (sender, error) {
 	}
 	moved := d.activity.move(key, r.Arrival, r.Offset)
 	d.cache.setActivity(key, r.Arrival)
-	// A replay cannot tell whether the owner wrote the document. The next checkpoint tells.
-	rewrite := !d.suppressed && !d.activity.deferred
 	publish := !d.suppressed && !d.router.plan.hourly
-	if !rewrite && !publish && !d.changes.on {
+	if !publish && !d.changes.on {
 		return s, nil
 	}
 	key = strings.Clone(key)
 	doc, err := d.cache.get(key)
 	if err != nil {
 		return s, err
-	}
-	if rewrite {
-		d.put(key, doc)
-		return s, nil
 	}
 	d.changes.put(key, doc, d.position)
 	if publish {
@@ -230,20 +220,9 @@ func (d *Core) OldestUnsaved() int64 {
 
 // SavedBelow tells a core that has replayed its input up to a checkpoint which oldest unsaved offset
 // the checkpoint names.
-func (d *Core) SavedBelow(offset int64) error {
-	if offset < d.position {
-		d.DeferActivity()
-	}
+func (d *Core) SavedBelow(offset int64) {
 	for i := range d.activity.slots {
 		slot := &d.activity.slots[i]
 		slot.offset = max(slot.offset, offset)
-		// During an upgrade, the owner writes whole documents. The store must have them too, because
-		// this node may still be downgraded.
-		if slot.unsaved > 0 && !d.activity.deferred {
-			if err := d.saveSlot(slot, false); err != nil {
-				return err
-			}
-		}
 	}
-	return nil
 }

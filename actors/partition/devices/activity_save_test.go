@@ -43,7 +43,6 @@ func (f *timedFleet) must(err error) {
 func (f *timedFleet) own(hourly bool) {
 	plan := &RoutingPlan{Routing: Routing{HourlyTwinActivity: hourly}}
 	f.must(f.core.RestoreRoutes(plan, plan.Hash()))
-	f.core.DeferActivity()
 }
 
 func (f *timedFleet) send(kind string, ref device.Ref, headers ...partition.Header) partition.Record {
@@ -120,7 +119,7 @@ func (f *timedFleet) restart(from int64) {
 		}
 	}
 	f.core.Suppress(false)
-	f.must(f.core.SavedBelow(unsaved))
+	f.core.SavedBelow(unsaved)
 }
 
 // countedState counts the reads of single keys.
@@ -317,24 +316,6 @@ func TestASearchForSilentDevicesSkipsTheActiveDevices(t *testing.T) {
 	}
 }
 
-func TestACopyStoresWholeDocumentsUntilTheUpgradeIsComplete(t *testing.T) {
-	owner, standby := newFleet(t), newFleet(t)
-	owner.apply(device.KindIdentity, "d1", change(t, "d1", "", 0))
-	owner.apply(device.KindTelemetry, "d1", "{}")
-	standby.core.Suppress(true)
-	for _, r := range owner.log {
-		standby.feed(r)
-	}
-	if err := standby.core.SavedBelow(owner.core.OldestUnsaved()); err != nil {
-		t.Fatal(err)
-	}
-	owner.flush()
-	standby.flush()
-	if len(owner.state) != 1 || !maps.EqualFunc(owner.store, standby.store, bytes.Equal) {
-		t.Errorf("the owner wrote %q and stored %q; the copy stored %q", owner.state, owner.store, standby.store)
-	}
-}
-
 func TestAFullSlotIsSavedAtOnce(t *testing.T) {
 	f := newTimedFleet(t)
 	slot := &f.core.activity.slots[0]
@@ -374,46 +355,44 @@ func TestFormatPageShowsActivityAsItIsStored(t *testing.T) {
 }
 
 // BenchmarkTelemetry is the way of a message through one of a hub's eight cores at 16,667 messages
-// per second, with commits and saves. Without deferral, the core works as it does during an upgrade.
+// per second, with commits and saves.
 func BenchmarkTelemetry(b *testing.B) {
-	for _, deferred := range []bool{false, true} {
-		for _, devices := range []int{1250, 125_000} {
-			b.Run(fmt.Sprintf("deferred=%v/devices=%d", deferred, devices), func(b *testing.B) {
-				f := newTimedFleet(b)
-				d := f.core
-				d.activity.deferred, d.cache.limit = deferred, 4096
-				effects := &partition.Effects{}
-				commit := func() {
-					f.must(d.SaveActivity(f.now, 0))
-					effects.Reset()
-					if effects = d.Take(effects); d.Unsaved() >= 200_000 {
-						f.must(d.Save(partitiontest.MemoryBatch(f.store)))
-					}
+	for _, devices := range []int{1250, 125_000} {
+		b.Run(fmt.Sprintf("devices=%d", devices), func(b *testing.B) {
+			f := newTimedFleet(b)
+			d := f.core
+			d.cache.limit = 4096
+			effects := &partition.Effects{}
+			commit := func() {
+				f.must(d.SaveActivity(f.now, 0))
+				effects.Reset()
+				if effects = d.Take(effects); d.Unsaved() >= 200_000 {
+					f.must(d.Save(partitiontest.MemoryBatch(f.store)))
 				}
-				key := []byte("device-0000000")
-				for i := range devices {
-					partitiontest.Put(key[len("device-"):], i)
-					f.send(device.KindIdentity, device.Ref{Device: string(key)})
-					f.send(device.KindConnected, device.Ref{Device: string(key)})
-					f.log = f.log[:0]
+			}
+			key := []byte("device-0000000")
+			for i := range devices {
+				partitiontest.Put(key[len("device-"):], i)
+				f.send(device.KindIdentity, device.Ref{Device: string(key)})
+				f.send(device.KindConnected, device.Ref{Device: string(key)})
+				f.log = f.log[:0]
+				commit()
+			}
+			f.now += windows.Minute
+			r := partition.Record{Key: key, Value: make([]byte, 100)}
+			for b.Loop() {
+				f.now += windows.Minute / 125_000
+				r.Offset, r.Arrival = d.Position(), f.now
+				partitiontest.Put(key[len("device-"):], int(r.Offset)%devices)
+				if f.must(d.Apply(&r)); r.Offset%1000 == 0 {
 					commit()
 				}
-				f.now += windows.Minute
-				r := partition.Record{Key: key, Value: make([]byte, 100)}
-				for b.Loop() {
-					f.now += windows.Minute / 125_000
-					r.Offset, r.Arrival = d.Position(), f.now
-					partitiontest.Put(key[len("device-"):], int(r.Offset)%devices)
-					if f.must(d.Apply(&r)); r.Offset%1000 == 0 {
-						commit()
-					}
-				}
-				with := heapBytes()
-				d.activity = activityTable{}
-				b.ReportMetric((with-heapBytes())/float64(devices), "table-B/device")
-				runtime.KeepAlive(commit)
-			})
-		}
+			}
+			with := heapBytes()
+			d.activity = activityTable{}
+			b.ReportMetric((with-heapBytes())/float64(devices), "table-B/device")
+			runtime.KeepAlive(commit)
+		})
 	}
 }
 

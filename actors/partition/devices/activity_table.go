@@ -56,8 +56,7 @@ type activityTable struct {
 	slots        [activitySlots]activitySlot
 	unsaved      int // senders in all slots
 	unregistered map[string]struct{}
-	deferred     bool // see Core.DeferActivity
-	excess       int  // bytes of latest values that count against largeValuesBudget
+	excess       int // bytes of latest values that count against largeValuesBudget
 }
 
 // activitySlot holds the senders that are saved together.

@@ -489,7 +489,7 @@ func (d *Core) put(key string, doc *Device) {
 	if doc == nil {
 		delete(d.merger.tooOld, key)
 	}
-	if doc == nil && d.activity.deferred && !d.suppressed {
+	if doc == nil && !d.suppressed {
 		d.writeActivityRecord(key, nil)
 	}
 	d.changes.put(key, doc, d.position)

@@ -114,7 +114,7 @@ func (d *Core) replaceLatest(key string, values latest.Values) error {
 		cached.latest = values
 	}
 	d.put(key, &n)
-	if d.activity.deferred && !d.suppressed {
+	if !d.suppressed {
 		d.writeActivityRecord(key, nil) // lets compaction remove the last copy of the values
 	}
 	return nil

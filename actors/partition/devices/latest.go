@@ -66,14 +66,13 @@ func decodeLatestSwitch(b []byte) (s latestSwitch, err error) {
 func (d *Core) LatestPeriod() latest.Period { return d.activity.period }
 
 // SwitchLatest begins a period of latest values at the core's position, and reports whether the period
-// is new. The host makes the switch a barrier. All nodes must be able to read latest values.
+// is new. The host makes the switch a barrier.
 //
 // Periods only increase, so a new owner whose settings lag behind cannot undo a switch.
 func (d *Core) SwitchLatest(p latest.Period) bool {
 	if p <= d.activity.period {
 		return false
 	}
-	d.DeferActivity()
 	d.activity.beginPeriod(p)
 	d.activity.offset = d.position
 	d.saveLatestSwitch()

@@ -62,7 +62,7 @@ func newVerifyFlags(fs *pflag.FlagSet) *verifyFlags {
 	fs.IntVar(&f.partitions, "partitions", 4, "with --nodes, the number of partitions of the hub. The default of --devices rises to one device per partition")
 	fs.StringSliceVar(&f.only, "only", nil, "with --nodes, inject only these kinds of failure: "+strings.Join(verify.ClusterIncidents(), ", ")+
 		". For example, cut interrupts network links, slow delays the log's responses, lose kills a node and deletes its stored state, and mix switches nodes to the --with binary (default: all)")
-	fs.StringVar(&f.with, "with", "", "with --nodes, test a rolling upgrade from this older gemello binary")
+	fs.StringVar(&f.with, "with", "", "with --nodes, test a rolling upgrade from this gemello binary of the last release")
 	fs.DurationVar(&f.cutLasts, "cut-lasts", verify.DefaultCut, "with --nodes, the duration of each network partition. Once a network partition has lasted 20 seconds, the test checks that devices can connect")
 	fs.IntVar(&f.rate, "rate", 200, fmt.Sprintf("with --nodes, the total number of messages per second. At a rate of %d or more, the test runs only one pipeline query, to save CPU", verify.LoadRate))
 	return f

@@ -52,9 +52,6 @@ func (s *Store) Rotate(ctx context.Context, from Source, by device.Audit) error 
 
 // start makes a CA, and stores the list that add returns for it.
 func (s *Store) start(ctx context.Context, action string, from Source, by device.Audit, add func([]storedCA, storedCA) ([]storedCA, error)) error {
-	if err := s.o.Ready("a CA for devices"); err != nil {
-		return err
-	}
 	now := s.o.Now().UTC().Truncate(time.Second)
 	ca, err := s.obtain(from, now)
 	if err != nil {

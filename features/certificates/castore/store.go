@@ -25,8 +25,6 @@ type Options struct {
 	Settings Settings
 	Sealer   *credential.Sealer
 	HubName  string // appears in the name of a CA that the hub creates
-	// Ready returns an error while a node of the hub is too old for issued certificates.
-	Ready func(what string) error
 	// ServerCAs returns the CAs of the server certificates, which must not issue device certificates.
 	ServerCAs func() ([]*x509.Certificate, error)
 	Now       func() time.Time

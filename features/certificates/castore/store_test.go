@@ -55,9 +55,7 @@ func TestChangesThatDoNotFitAreRefused(t *testing.T) {
 		}
 	}
 	want(h.CAs.Rotate(ctx, source, device.Audit{}), issuance.ErrNoCA)
-	h.NotReady = device.ErrUnavailable
-	want(h.CAs.Create(ctx, source, device.Audit{}), device.ErrUnavailable)
-	h.NotReady, h.ServerCAs = nil, []*x509.Certificate{company.Certificate}
+	h.ServerCAs = []*x509.Certificate{company.Certificate}
 	want(h.CAs.Create(ctx, source, device.Audit{}), device.ErrArgument)
 	h.ServerCAs = nil
 	want(h.CAs.Create(ctx, source, device.Audit{}), nil)

@@ -25,7 +25,6 @@ type Hub struct {
 	Issuer   *issuer.Issuer
 
 	Time      time.Time
-	NotReady  error // of the upgrade gate
 	ServerCAs []*x509.Certificate
 	Refusals  []ingest.Refusal
 }
@@ -36,7 +35,7 @@ func NewHub() *Hub {
 	h.Registry = &Registry{Devices: map[string]*device.Identity{}, now: h.Now}
 	h.CAs = h.OpenStore(h.Settings)
 	h.Issuer = issuer.New(issuer.Options{
-		CAs: h.CAs, Registry: h.Registry, Ready: h.Ready, CRL: func(id string) string { return "https://hub.test/crl/" + id + ".crl" },
+		CAs: h.CAs, Registry: h.Registry, CRL: func(id string) string { return "https://hub.test/crl/" + id + ".crl" },
 		FactoryRevoked: func(o *device.Origin) bool { return o.Thumbprint == "revoked" },
 		Refused:        func(r ingest.Refusal) { h.Refusals = append(h.Refusals, r) }, Now: h.Now, Elapsed: h.Elapsed,
 	})
@@ -46,7 +45,7 @@ func NewHub() *Hub {
 // OpenStore returns the CAs of a node with the given settings.
 func (h *Hub) OpenStore(s *Settings) *castore.Store {
 	return castore.New(castore.Options{
-		Settings: s, Sealer: Must(credential.NewSealer(make([]byte, credential.HubKeyBytes), rand.Reader)), HubName: "test", Ready: h.Ready,
+		Settings: s, Sealer: Must(credential.NewSealer(make([]byte, credential.HubKeyBytes), rand.Reader)), HubName: "test",
 		ServerCAs: func() ([]*x509.Certificate, error) { return h.ServerCAs, nil }, Now: h.Now,
 	})
 }
@@ -59,9 +58,6 @@ func (h *Hub) Elapsed() time.Duration { return h.Time.Sub(Start()) }
 
 // Pass moves the clock.
 func (h *Hub) Pass(d time.Duration) { h.Time = h.Time.Add(d) }
-
-// Ready is the upgrade gate.
-func (h *Hub) Ready(string) error { return h.NotReady }
 
 // StartCA creates a CA, or rotates the one that the hub has, and returns the new CA.
 func (h *Hub) StartCA(t *testing.T) castore.CA {

@@ -47,9 +47,6 @@ func (h handlers) change(ctx context.Context, c *rest.Call, action device.Certif
 	if err := device.ValidID(c.Path[3]); err != nil {
 		return err
 	}
-	if err := h.Ready("issued certificates"); err != nil {
-		return err
-	}
 	if _, err := h.Registry.ChangeCertificate(ctx, device.CertificateChange{DeviceID: c.Path[3], Action: action, Audit: c.Audit}); err != nil {
 		return err
 	}

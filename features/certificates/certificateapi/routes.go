@@ -36,8 +36,6 @@ type Options struct {
 	Issuer   *issuer.Issuer
 	Registry Registry
 	Groups   group.Finder
-	// Ready returns an error while a node of the hub is too old for issued certificates.
-	Ready func(what string) error
 	// URL returns the address of a path on the HTTPS port, or "" if that port is off.
 	URL func(path string) string
 	// Revoked is called after a revocation.

@@ -49,7 +49,7 @@ func newBench(t *testing.T) bench {
 		Token: apitest.Token, Hosts: []string{"localhost"}, HubName: "gemello", Users: &apitest.MemoryUsers{}, Groups: milanFinder{},
 		Routes: func(*api.Admin) []rest.Route {
 			return certificateapi.Routes(certificateapi.Options{
-				CAs: h.CAs, Issuer: h.Issuer, Registry: h, Groups: milanFinder{}, Ready: h.Ready, Revoked: func() {}, Now: h.Now,
+				CAs: h.CAs, Issuer: h.Issuer, Registry: h, Groups: milanFinder{}, Revoked: func() {}, Now: h.Now,
 				URL: func(path string) string { return "https://hub.test" + path },
 			})
 		},

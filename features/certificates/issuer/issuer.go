@@ -31,8 +31,6 @@ type Registry interface {
 type Options struct {
 	CAs      *castore.Store
 	Registry Registry
-	// Ready returns an error while a node of the hub is too old for issued certificates.
-	Ready func(what string) error
 	// CRL returns the address of a CA's revocation list, or "" if it has none.
 	CRL func(caID string) string
 	// FactoryRevoked reports whether the factory certificate with which a device registered is revoked.
@@ -188,7 +186,7 @@ func (s *Issuer) prepare(ctx context.Context, r *issuance.Request) (request auth
 	if err := list[0].CheckExpiry(s.o.Now()); err != nil {
 		return request, nil, err
 	}
-	return request, list[0].CA, s.o.Ready("issued certificates")
+	return request, list[0].CA, nil
 }
 
 // Authorities implements issuance.Issuer.

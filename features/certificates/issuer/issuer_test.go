@@ -123,10 +123,6 @@ func TestCheckNeedsNoDevice(t *testing.T) {
 	if err := h.Issuer.Check(t.Context(), r); err != nil {
 		t.Error(err)
 	}
-	h.NotReady = device.ErrUnavailable
-	if err := h.Issuer.Check(t.Context(), r); !errors.Is(err, device.ErrUnavailable) || len(h.Refusals) > 0 {
-		t.Errorf("during an upgrade: %v, and the refusals %v", err, h.Refusals)
-	}
 }
 
 func TestOnlyADevicesOwnLoopIsThrottled(t *testing.T) {

@@ -102,7 +102,7 @@ func collection() *settings.Collection[*Entry] {
 // Put stores a normalized dashboard, and reports whether it is new. It writes nothing if the dashboard is
 // unchanged.
 func (c *Catalog) Put(ctx context.Context, d *definition.Dashboard, by device.Audit) (stored *Entry, created bool, err error) {
-	next := decode(d.Name, rest.Marshal(Stored{versionOf(d), rand.Text()[:16], c.now().UTC().Truncate(time.Millisecond), *d}))
+	next := decode(d.Name, rest.Marshal(Stored{storedVersion, rand.Text()[:16], c.now().UTC().Truncate(time.Millisecond), *d}))
 	err = c.settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
 		old := entryIn(values, d.Name)
 		stored, created = next, old == nil

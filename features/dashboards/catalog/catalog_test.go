@@ -37,7 +37,7 @@ func TestTheStoredBytes(t *testing.T) {
 		t.Fatal(err)
 	}
 	stored, _, err := c.Put(t.Context(), d, device.Audit{})
-	want := `{"version":1,"etag":"` + stored.ETag + `","updated":"2030-01-02T12:00:00Z","name":"d","title":"d","description":"about","range":"1h",` +
+	want := `{"version":6,"etag":"` + stored.ETag + `","updated":"2030-01-02T12:00:00Z","name":"d","title":"d","description":"about","range":"1h",` +
 		`"variables":[{"name":"a","label":"A","default":0,"required":true,"values":[0,"x",true]},{"name":"b","devices":"SELECT deviceId FROM devices"}],` +
 		`"panels":[{"id":"n","title":"N","description":"n","kind":"number","width":3,"height":1,"range":"5m","sql":"SELECT COUNT(*) FROM t",` +
 		`"unit":"u","decimals":0,"min":0,"max":9.5,"thresholds":[{"value":1,"color":"red","label":"l"}],"builder":{"k":1}},` +
@@ -51,12 +51,12 @@ func TestTheStoredBytes(t *testing.T) {
 	}
 	d.Panels[0].By = "measured"
 	stored, _, err = c.Put(t.Context(), d, device.Audit{})
-	if e, _ := c.Get(t.Context(), "d"); err != nil || stored.Version != 2 || e.Err != nil || !e.Panels[0].Measured() {
+	if e, _ := c.Get(t.Context(), "d"); err != nil || stored.Version != 6 || e.Err != nil || !e.Panels[0].Measured() {
 		t.Errorf("a panel by measurement is stored as %+v (%v)", e, err)
 	}
 }
 
-func TestAnAudienceOrAZoneNeedsAVersionThatOlderNodesRefuse(t *testing.T) {
+func TestTheStoredFormOfAnAudienceOrAZone(t *testing.T) {
 	t.Parallel()
 	for members, d := range map[string]definition.Dashboard{
 		`"audience":["tags.a = 1"],"range":"1h"`: {Audience: definition.Audience{"tags.a = 1"}},
@@ -69,7 +69,7 @@ func TestAnAudienceOrAZoneNeedsAVersionThatOlderNodesRefuse(t *testing.T) {
 			t.Fatal(err)
 		}
 		stored, _, err := c.Put(t.Context(), &d, device.Audit{})
-		want := `{"version":4,"etag":"` + stored.ETag + `","updated":"2030-01-02T12:00:00Z","name":"d","title":"d",` + members + `,"variables":[],"panels":[]}`
+		want := `{"version":6,"etag":"` + stored.ETag + `","updated":"2030-01-02T12:00:00Z","name":"d","title":"d",` + members + `,"variables":[],"panels":[]}`
 		if values, _ := s.WithPrefix(""); err != nil || string(values["dashboard/d"]) != want || c.Cached("d").Err != nil {
 			t.Errorf("the settings are %s (%v), want %s", values, err, want)
 		}
@@ -120,22 +120,5 @@ func TestTheNumberOfDashboardsIsLimited(t *testing.T) {
 	}
 	if _, _, err := c.Put(t.Context(), &definition.Dashboard{Name: "0", Title: "new"}, device.Audit{}); err != nil {
 		t.Errorf("a change at the limit: %v", err)
-	}
-}
-
-func TestADialectNeedsVersion5(t *testing.T) {
-	d := &definition.Dashboard{Variables: []definition.Variable{{Query: definition.Query{Dialect: "postgres", SQL: "SELECT 1"}}}}
-	if versionOf(d) != 5 || !NeedsUpgrade(d) {
-		t.Errorf("the version is %d", versionOf(d))
-	}
-}
-
-func TestAComparisonOrAYearNeedsVersion6(t *testing.T) {
-	for _, d := range []*definition.Dashboard{
-		{Range: definition.ThisYear}, {Range: definition.LastYear}, {Panels: []definition.Panel{{Compare: definition.PreviousYear}}},
-	} {
-		if versionOf(d) != 6 {
-			t.Errorf("%+v has the version %d", d, versionOf(d))
-		}
 	}
 }

@@ -3,7 +3,6 @@ package catalog
 import (
 	"encoding/json"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
@@ -11,45 +10,8 @@ import (
 	"github.com/gemello/gemello/features/dashboards/definition"
 )
 
-// A dashboard has the lowest version that can express it. An earlier release refuses a later version, where it
-// would otherwise ignore what it does not know, and show a wrong panel without a warning.
-const plainVersion, measuredVersion, siteVersion, audienceVersion, dialectVersion, yearVersion = 1, 2, 3, 4, 5, 6
-
-// NeedsUpgrade reports whether a dashboard has settings that the previous release cannot read.
-func NeedsUpgrade(d *definition.Dashboard) bool {
-	return d.Audience != nil || d.TimeZone != "" || d.Range == definition.LastMonth || d.UsesPostgres()
-}
-
-// UsesYears reports whether a dashboard has a comparison, or a year as its range. Both need a later release than what
-// [NeedsUpgrade] looks for.
-func UsesYears(d *definition.Dashboard) bool {
-	compares := slices.ContainsFunc(d.Panels, func(p definition.Panel) bool { return p.Compare != "" })
-	return compares || d.Range == definition.ThisYear || d.Range == definition.LastYear
-}
-
-func needsSiteVersion(p definition.Panel) bool {
-	first := []definition.Kind{definition.TimeSeries, definition.Bar, definition.Number, definition.Table, definition.Alarms}
-	return !slices.Contains(first, p.Kind) || p.SecondAxis != nil || p.Kind == definition.Alarms && p.Devices != ""
-}
-
-func versionOf(d *definition.Dashboard) int {
-	if UsesYears(d) {
-		return yearVersion
-	}
-	if d.UsesPostgres() {
-		return dialectVersion
-	}
-	if NeedsUpgrade(d) {
-		return audienceVersion
-	}
-	if d.Range == definition.Today || d.Range == definition.ThisMonth || slices.ContainsFunc(d.Panels, needsSiteVersion) {
-		return siteVersion
-	}
-	if slices.ContainsFunc(d.Panels, func(p definition.Panel) bool { return p.Measured() }) {
-		return measuredVersion
-	}
-	return plainVersion
-}
+// storedVersion is the version of the format of [Stored]. Each earlier version lacks only some of its settings.
+const storedVersion = 6
 
 // Stored is a dashboard as the settings have it.
 type Stored struct {
@@ -73,7 +35,7 @@ type Entry struct {
 
 func decode(name string, value []byte) *Entry {
 	e := &Entry{value: value}
-	if err := json.Unmarshal(value, &e.Stored); err != nil || e.Version < plainVersion || e.Version > yearVersion {
+	if err := json.Unmarshal(value, &e.Stored); err != nil || e.Version < 1 || e.Version > storedVersion {
 		e.Stored = Stored{Dashboard: definition.Dashboard{Name: name, Title: name}}
 		e.Err = fmt.Errorf("%w: this version of gemello cannot read the dashboard %s; upgrade the node, or delete the dashboard", rest.ErrConflict, name)
 	}

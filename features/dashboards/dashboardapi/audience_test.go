@@ -112,16 +112,6 @@ func TestABadAudienceOrZoneIsRefused(t *testing.T) {
 	}
 }
 
-func TestTheNewSettingsWaitForTheUpgrade(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, time.Minute)
-	b.hasOldNodes.Store(true)
-	for _, members := range []string{`"audience":["unlimited"],`, `"timeZone":"UTC",`, `"range":"last-month",`} {
-		apitest.Expect(t, b.Call("PUT", "/api/v1/dashboards/site", floorPlan(members)), 503, "upgrade all nodes")
-	}
-	b.create("site", floorPlan(""))
-}
-
 func TestDashboardsInDifferentZonesShareNoResult(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, time.Minute)

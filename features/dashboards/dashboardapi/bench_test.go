@@ -34,7 +34,6 @@ type bench struct {
 	hold          chan struct{}
 	deviceQueries atomic.Int64
 	logIsDown     atomic.Bool
-	hasOldNodes   atomic.Bool
 	accounts      apitest.MemoryUsers
 }
 
@@ -52,7 +51,7 @@ func newBench(t *testing.T, wait time.Duration) *bench {
 			return Routes(Options{
 				Catalog: catalog.New(&b.settings, b.past.Now), Results: cache, Sources: panels.Sources{Past: &b.past, Fleet: b, Groups: &b.groups},
 				Hub: dashboardtest.Hub, AlarmTopic: func() string { return "alarm-events" }, Now: b.past.Now, Wait: wait,
-				Users: b.everybody, Upgraded: b.upgraded, KnowsYears: b.upgraded,
+				Users: b.everybody,
 			})
 		},
 	})
@@ -68,13 +67,6 @@ func (b *bench) everybody() (all []users.User) {
 		all = append(all, account.User)
 	}
 	return all
-}
-
-func (b *bench) upgraded() error {
-	if b.hasOldNodes.Load() {
-		return fmt.Errorf("upgrade all nodes%.0w", device.ErrUnavailable)
-	}
-	return nil
 }
 
 func (b *bench) logOutage() error {

@@ -42,20 +42,13 @@ func TestPanelsThatCannotWorkAreRefused(t *testing.T) {
 	}
 }
 
-func TestEarlierReleasesRefuseWhatTheyCannotShow(t *testing.T) {
+func TestAControlKeepsTheValueFalse(t *testing.T) {
 	b := newBench(t, time.Minute)
-	for dashboard, version := range map[string]string{
-		`{"panels":[{"kind":"alarms"}]}`:                                           "1",
-		`{"range":"today","panels":[]}`:                                            "3",
-		`{"panels":[{"kind":"alarms","devices":"SELECT deviceId FROM devices"}]}`:  "3",
-		`{"panels":[{"kind":"control","device":"d","field":"fan","value":false}]}`: "3",
-	} {
-		b.create("d", dashboard)
-		values, _ := b.settings.WithPrefix(settings.Dashboard)
-		if stored := string(values["dashboard/d"]); !strings.HasPrefix(stored, `{"version":`+version) || strings.Contains(dashboard, "false") != strings.Contains(stored, `"value":false`) {
-			t.Errorf("%s is stored as %s", dashboard, stored)
-		}
-		apitest.Expect(t, b.Call("DELETE", "/api/v1/dashboards/d", ""), 204)
+	b.create("d", `{"panels":[{"kind":"control","device":"d","field":"fan","value":false}]}`)
+
+	values, _ := b.settings.WithPrefix(settings.Dashboard)
+	if stored := string(values["dashboard/d"]); !strings.Contains(stored, `"value":false`) {
+		t.Errorf("the dashboard is stored as %s", stored)
 	}
 }
 

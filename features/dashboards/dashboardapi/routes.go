@@ -27,10 +27,6 @@ type Options struct {
 	Tiles   Tiles
 	// Users returns the hub's users, including the roles of the people who sign in through an identity provider.
 	Users func() []users.User
-	// Upgraded returns an error until all nodes can read what [catalog.NeedsUpgrade] looks for.
-	Upgraded func() error
-	// KnowsYears does the same for [catalog.UsesYears].
-	KnowsYears func() error
 	// AlarmTopic returns the name of the topic whose readers may see a list of alarms.
 	AlarmTopic func() string
 	// Edition returns a text that changes when the past does, so that no older result is used. If the log
@@ -184,12 +180,6 @@ func (h *handler) put(ctx context.Context, c *rest.Call) error {
 		d.Name = nameOf(c)
 		return d.Normalize()
 	})
-	if err == nil && catalog.NeedsUpgrade(&d) {
-		err = h.Upgraded()
-	}
-	if err == nil && catalog.UsesYears(&d) {
-		err = h.KnowsYears()
-	}
 	if err != nil {
 		return err
 	}

@@ -22,7 +22,6 @@ import (
 
 // Node is what a Receiver needs of an *actors.Node.
 type Node interface {
-	EdgeReady() bool
 	PartitionOf(deviceID string) int32
 	Senders(ctx context.Context, refs []device.Ref) (map[device.Ref]registry.Sender, error)
 	AppendForwarded(ctx context.Context, gateway string, messages []registry.Forwarded) error

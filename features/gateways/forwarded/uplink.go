@@ -65,7 +65,6 @@ const (
 
 var (
 	errEnded    = fmt.Errorf("the hub stopped processing a batch of messages from an edge gateway, because the gateway disconnected or reconnected; the gateway will send the batch again%.0w", ingest.ErrClosed)
-	errUpgrade  = fmt.Errorf("the hub accepts messages from edge gateways only when all its nodes are upgraded%.0w", device.ErrUnavailable)
 	errOverlaps = fmt.Errorf("%w: the gateway must wait for the hub to acknowledge a message batch before sending the next batch", ingest.ErrInvalid)
 )
 
@@ -100,9 +99,6 @@ func (u *Uplink) Take(payload []byte) (edgebatch.Answer, error) {
 
 func (u *Uplink) take(payload []byte) (answer edgebatch.Answer, err error) {
 	r := u.receiver
-	if !r.o.Node.EdgeReady() {
-		return answer, errUpgrade
-	}
 	header, err := edgebatch.ReadHeader(payload)
 	if err != nil {
 		return answer, err

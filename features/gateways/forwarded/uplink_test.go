@@ -62,8 +62,6 @@ func newScripted(t *testing.T, throttle config.ThrottleConfig) *scripted {
 	return n
 }
 
-func (n *scripted) EdgeReady() bool { return !n.old }
-
 func (n *scripted) PartitionOf(id string) int32 { return int32(len(id)) }
 
 func (n *scripted) Senders(context.Context, []device.Ref) (map[device.Ref]registry.Sender, error) {
@@ -203,10 +201,6 @@ func TestWholeBatchesThatAreRejected(t *testing.T) {
 	n.open("gw")
 	if _, err := send(u, false, readings(1)); !errors.Is(err, ingest.ErrClosed) {
 		t.Errorf("on a replaced uplink: %v", err)
-	}
-	n.old = true
-	if _, err := send(n.open("gw"), false, readings(1)); !errors.Is(err, device.ErrBusy) {
-		t.Errorf("during an upgrade: %v", err)
 	}
 	n.wantReadings(0)
 }

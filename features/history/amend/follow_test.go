@@ -51,7 +51,7 @@ func newRig(t *testing.T, bodies ...string) *rig {
 	r.Service = New(Options{
 		Store: corrections.NewStore(r), Deleted: deletions.NewStore(r), Reader: r, Fleet: fleet{rig: r}, Types: func() pastsql.Types { return nil },
 		Trouble: func() error { return r.trouble }, Stamp: func() time.Time { return r.now },
-		Ready: func() error { return nil }, Advice: func(corrections.Change) []string { return nil },
+		Advice: func(corrections.Change) []string { return nil },
 		Mark: func(context.Context, corrections.Change, TimesIn) error {
 			r.marked++
 			return r.markErr

@@ -1,7 +1,6 @@
 package amend
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,7 +18,7 @@ const maxExamples = 5
 
 // Correct voids or corrects readings of a device.
 func (s *Service) Correct(ctx context.Context, deviceID string, q *Request, by device.Audit) (*Result, error) {
-	if err := cmp.Or(device.Ref{Device: deviceID, Module: moduleOf(q.Module)}.Valid(), s.Ready()); err != nil {
+	if err := (device.Ref{Device: deviceID, Module: moduleOf(q.Module)}).Valid(); err != nil {
 		return nil, err
 	}
 

@@ -41,8 +41,6 @@ type Options struct {
 	// IsAlone says that the hub has no other node.
 	IsAlone bool
 
-	// Ready fails until all nodes know corrections.
-	Ready func() error
 	// Trouble returns why the node cannot write to its disk, or nil if it can.
 	Trouble func() error
 	// Mark starts the repairs for a change, and Advice names the pipelines that will not follow it.

@@ -29,7 +29,7 @@ type Backdating struct {
 
 // Backdate changes the past tags of a device or module. The change needs only its IDs, its condition and its audit.
 func (s *Service) Backdate(ctx context.Context, c device.TwinChange, q *Backdating) (*Periods, error) {
-	if err := cmp.Or(c.Ref().Valid(), s.Ready()); err != nil {
+	if err := c.Ref().Valid(); err != nil {
 		return nil, err
 	}
 

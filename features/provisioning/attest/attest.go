@@ -123,10 +123,7 @@ func (t *Attester) individual(ctx context.Context, a *ingest.Applicant) (*enroll
 		// The ID is not shown, because a device that is set up wrongly may send its key there.
 		return nil, refuse(ReasonInvalidID, "invalid registration ID: it must have 1 to %d letters, digits and characters of - . _ : and must end with a letter, a digit or a hyphen", enrollment.MaxID)
 	}
-	switch scope := t.Catalog.IDScope(); {
-	case scope == "":
-		return nil, enrollment.ErrClusterNotReady
-	case !strings.EqualFold(a.Scope, scope):
+	if scope := t.Catalog.IDScope(); !strings.EqualFold(a.Scope, scope) {
 		return nil, refuseForSettings(ReasonScope, "the device uses the ID scope %.40q, but this hub's scope is %s; configure the device with that scope, or run gemello provisioning set --id-scope", a.Scope, scope)
 	}
 	switch e, err := t.Catalog.Enrollment(ctx, a.ID); {

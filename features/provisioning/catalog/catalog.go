@@ -21,9 +21,6 @@ type Options struct {
 	Sealer   *credential.Sealer
 	Random   io.Reader        // for generated keys; nil: crypto/rand
 	Now      func() time.Time // for the times of groups; nil: time.Now
-	// IssuingReady returns an error while some node does not know enrollments that issue certificates.
-	// It may be nil.
-	IssuingReady func(what string) error
 }
 
 // Catalog implements features/provisioning/provisioningapi.Catalog, which describes the arguments of its methods. The
@@ -44,9 +41,6 @@ func New(o Options) *Catalog {
 	return &Catalog{o: o, groups: newGroupView(o.Settings)}
 }
 
-// Ready reports whether all nodes of the hub support provisioning.
-func (c *Catalog) Ready() bool { return c.o.Settings.ProvisioningReady() }
-
 // CatchUp returns when IDScope and KnownGroups reflect all changes that any node made before the call.
 // Anyone can cause a call by sending a wrong key, so concurrent calls share their requests to the log.
 func (c *Catalog) CatchUp(ctx context.Context) error {
@@ -56,34 +50,12 @@ func (c *Catalog) CatchUp(ctx context.Context) error {
 	return nil
 }
 
-// checkReady returns enrollment.ErrClusterNotReady unless all nodes support provisioning.
-func (c *Catalog) checkReady(ctx context.Context) error {
-	if c.Ready() {
-		return nil
-	}
-	if err := c.CatchUp(ctx); err != nil || c.Ready() {
-		return err
-	}
-	return enrollment.ErrClusterNotReady
-}
-
-// check begins each call about one object.
-func (c *Catalog) check(ctx context.Context, id string) error {
-	if err := enrollment.ValidID(id); err != nil {
-		return err
-	}
-	return c.checkReady(ctx)
-}
-
-// IDScope returns the hub's ID scope. It is empty until the catalog is ready.
+// IDScope returns the hub's ID scope.
 func (c *Catalog) IDScope() string { return c.o.Settings.IDScope() }
 
 // SetIDScope replaces the hub's ID scope.
 func (c *Catalog) SetIDScope(ctx context.Context, scope string, a device.Audit) error {
 	if err := enrollment.ValidScope(scope); err != nil {
-		return err
-	}
-	if err := c.checkReady(ctx); err != nil {
 		return err
 	}
 	entry := settings.IDScopeEntry(scope)
@@ -98,13 +70,8 @@ func (c *Catalog) SetIDScope(ctx context.Context, scope string, a device.Audit) 
 
 // Put validates and stores an individual enrollment or a group, and returns it as it is stored.
 func (c *Catalog) Put(ctx context.Context, e enrollment.Enrollment, ifMatch string, a device.Audit) (enrollment.Enrollment, error) {
-	if err := c.check(ctx, e.ID); err != nil {
+	if err := enrollment.ValidID(e.ID); err != nil {
 		return enrollment.Enrollment{}, err
-	}
-	if e.IssuesCertificates() && c.o.IssuingReady != nil {
-		if err := c.o.IssuingReady("issuing certificates"); err != nil {
-			return enrollment.Enrollment{}, err
-		}
 	}
 	if e.Group {
 		return c.putGroup(ctx, e, ifMatch, a)

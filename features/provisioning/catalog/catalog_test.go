@@ -71,7 +71,7 @@ func (f fixture) want(err, want error) {
 }
 
 func idScope(f fixture) {
-	if !f.Ready() || !regexp.MustCompile(`^0ne[0-9A-F]{8}$`).MatchString(f.IDScope()) {
+	if !regexp.MustCompile(`^0ne[0-9A-F]{8}$`).MatchString(f.IDScope()) {
 		f.Errorf("a new hub has the scope %q", f.IDScope())
 	}
 	f.want(f.SetIDScope(f.Context(), "0ne00Ab12", hubtest.Audit), nil)

@@ -9,8 +9,6 @@
 //   - Every method with a context sees all changes that were acknowledged before the call, on any node.
 //     [Catalog.IDScope] and [Catalog.KnownGroups] read this node's copy of the settings instead.
 //   - An object never gets the same etag twice, even if it is deleted or restored from a backup.
-//   - Until all nodes of a cluster support provisioning, every call fails with
-//     enrollment.ErrClusterNotReady, so no node meets a record that it cannot apply.
 //
 // The formats are in docs/internals/formats/provisioning.md.
 package catalog

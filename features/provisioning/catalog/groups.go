@@ -69,9 +69,6 @@ func (c *Catalog) Groups(ctx context.Context) ([]enrollment.Enrollment, error) {
 	if err := c.CatchUp(ctx); err != nil {
 		return nil, err
 	}
-	if !c.Ready() {
-		return nil, enrollment.ErrClusterNotReady
-	}
 	return c.KnownGroups()
 }
 
@@ -152,7 +149,7 @@ func sharesCA(a, b *enrollment.Enrollment) bool {
 
 // DeleteGroup deletes a group. Its registrations and their devices stay.
 func (c *Catalog) DeleteGroup(ctx context.Context, id, ifMatch string, a device.Audit) error {
-	if err := c.check(ctx, id); err != nil {
+	if err := enrollment.ValidID(id); err != nil {
 		return err
 	}
 	return c.changeGroup(ctx, id, enrollment.ActionDelete, a, func(groups []enrollment.Enrollment) ([]byte, error) {

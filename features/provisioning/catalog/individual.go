@@ -15,7 +15,7 @@ const updateAttempts = 32
 
 // Enrollment returns an individual enrollment.
 func (c *Catalog) Enrollment(ctx context.Context, id string) (enrollment.Enrollment, error) {
-	if err := c.check(ctx, id); err != nil {
+	if err := enrollment.ValidID(id); err != nil {
 		return enrollment.Enrollment{}, err
 	}
 	return c.o.Registry.Enrollment(ctx, id)
@@ -23,9 +23,6 @@ func (c *Catalog) Enrollment(ctx context.Context, id string) (enrollment.Enrollm
 
 // Enrollments returns a page of the individual enrollments.
 func (c *Catalog) Enrollments(ctx context.Context, after string, limit int) ([]enrollment.Enrollment, error) {
-	if err := c.checkReady(ctx); err != nil {
-		return nil, err
-	}
 	return c.o.Registry.Enrollments(ctx, after, limit)
 }
 
@@ -78,7 +75,7 @@ func (c *Catalog) replace(ctx context.Context, e enrollment.Enrollment, stored *
 
 // DeleteEnrollment deletes an individual enrollment. Its registration and its device stay.
 func (c *Catalog) DeleteEnrollment(ctx context.Context, id, ifMatch string, a device.Audit) error {
-	if err := c.check(ctx, id); err != nil {
+	if err := enrollment.ValidID(id); err != nil {
 		return err
 	}
 	return c.o.Registry.DeleteEnrollment(ctx, id, ifMatch, a)

@@ -9,7 +9,7 @@ import (
 
 // Registration returns a registration.
 func (c *Catalog) Registration(ctx context.Context, id string) (enrollment.Registration, error) {
-	if err := c.check(ctx, id); err != nil {
+	if err := enrollment.ValidID(id); err != nil {
 		return enrollment.Registration{}, err
 	}
 	return c.o.Registry.Registration(ctx, id)
@@ -18,12 +18,10 @@ func (c *Catalog) Registration(ctx context.Context, id string) (enrollment.Regis
 // Registrations returns a page of the registrations of a group, or of all registrations if group is
 // empty. The group may have been deleted.
 func (c *Catalog) Registrations(ctx context.Context, group, after string, limit int) ([]enrollment.Registration, error) {
-	err := c.checkReady(ctx)
-	if err == nil && group != "" {
-		err = enrollment.ValidID(group)
-	}
-	if err != nil {
-		return nil, err
+	if group != "" {
+		if err := enrollment.ValidID(group); err != nil {
+			return nil, err
+		}
 	}
 	return c.o.Registry.Registrations(ctx, group, after, limit)
 }
@@ -32,7 +30,7 @@ func (c *Catalog) Registrations(ctx context.Context, group, after string, limit 
 // with that etag. It returns the registration with its new etag and times. Every conflict is
 // device.ErrPrecondition, also if the registration exists already or has been deleted.
 func (c *Catalog) PutRegistration(ctx context.Context, r enrollment.Registration, ifMatch string, a device.Audit) (enrollment.Registration, error) {
-	err := c.check(ctx, r.ID)
+	err := enrollment.ValidID(r.ID)
 	if err == nil && r.Group != "" {
 		err = enrollment.ValidID(r.Group)
 	}
@@ -44,7 +42,7 @@ func (c *Catalog) PutRegistration(ctx context.Context, r enrollment.Registration
 
 // DeleteRegistration deletes a registration. Its device stays.
 func (c *Catalog) DeleteRegistration(ctx context.Context, id, ifMatch string, a device.Audit) error {
-	if err := c.check(ctx, id); err != nil {
+	if err := enrollment.ValidID(id); err != nil {
 		return err
 	}
 	return c.o.Registry.DeleteRegistration(ctx, id, ifMatch, a)

@@ -91,11 +91,6 @@ func (s Store) put(ctx context.Context, id string, o object, e *Edit, header htt
 	if err := s.Client.Call(ctx, "PUT", s.PathOf(id), nil, header, o, &raw); err != nil {
 		return nil, err
 	}
-	// A node from before issued certificates ignores that setting, and stores the others.
-	var stored struct{ IssueCertificates bool }
-	if o["issueCertificates"] == true && json.Unmarshal(raw, &stored) == nil && !stored.IssueCertificates {
-		return nil, fmt.Errorf("%s %s was saved, but issues no certificates, because the node is too old for that; upgrade all nodes, and then update it with --issue-certificates", s.Noun, id)
-	}
 	return raw, nil
 }
 

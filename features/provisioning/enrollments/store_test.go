@@ -55,15 +55,6 @@ func TestUpdateKeepsAConcurrentChange(t *testing.T) {
 	}
 }
 
-func TestAnOldNodeCannotDropIssuingSilently(t *testing.T) {
-	for answer, works := range map[string]bool{`{"registrationId":"a"}`: false, `{"issueCertificates":true}`: true} {
-		s := fakeNode(t, func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, answer) })
-		if _, err := s.Create(t.Context(), "a", &Edit{IssueCertificates: new(true)}); (err == nil) != works {
-			t.Errorf("the answer %s gives the error %v", answer, err)
-		}
-	}
-}
-
 func TestImportStopsAtTheBatchThatTheNodeCannotStore(t *testing.T) {
 	sizes := make(chan int, 10)
 	s := fakeNode(t, func(w http.ResponseWriter, r *http.Request) {

@@ -242,11 +242,7 @@ func (h handlers) getScope(ctx context.Context, c *rest.Call) error {
 	if err := h.catalog.CatchUp(ctx); err != nil {
 		return err
 	}
-	idScope := h.catalog.IDScope()
-	if idScope == "" {
-		return enrollment.ErrClusterNotReady
-	}
-	return reply(c, scope{idScope, h.objects.OwnHub()})
+	return reply(c, scope{h.catalog.IDScope(), h.objects.OwnHub()})
 }
 
 func (h handlers) putScope(ctx context.Context, c *rest.Call) error {

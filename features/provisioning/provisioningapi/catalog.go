@@ -13,7 +13,7 @@ import (
 // ifMatch is an etag without quotes, or "*" for any etag. When it is empty, a put creates, and a delete
 // has no condition. Lists are in the order of enrollment.Key, and begin after the given key.
 type Catalog interface {
-	// IDScope returns the hub's ID scope. It is empty until all nodes of a cluster are upgraded.
+	// IDScope returns the hub's ID scope.
 	IDScope() string
 	// CatchUp waits until IDScope reflects the changes that other nodes have made so far.
 	CatchUp(ctx context.Context) error

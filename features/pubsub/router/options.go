@@ -35,8 +35,6 @@ type Options struct {
 	OrphanedWill func(ctx context.Context, who bus.Principal, generation string, will *bus.Will)
 	// LoginWill, if not nil, passes the will of a shared login's client to the sensor rules. It may block.
 	LoginWill func(generation string, will *bus.Message)
-	// Upgraded reports whether all nodes know state.Upgrade. It must not block. If it is nil, they do.
-	Upgraded func() bool
 	// Lost, if not nil, learns that retention has deleted messages of a connected client. It must not block.
 	Lost func(session state.Key)
 	// Grown, if not nil, is called whenever the log has grown by a sixteenth of its size. It must not block.

@@ -196,17 +196,6 @@ func TestAShareGroupGetsWhatItsMembersLeave(t *testing.T) {
 	}
 }
 
-func TestNewRulesWaitForTheUpgrade(t *testing.T) {
-	n := newRig(t).start("a", func(o *Options) { o.Upgraded = func() bool { return false } })
-	n.connect(user("c", 0))
-	n.sweepAfter(0)
-	n.View(func(st *state.State) {
-		if st.Upgraded() {
-			t.Error("the state uses rules that older nodes do not know")
-		}
-	})
-}
-
 func TestTheLargestWriterIsNamed(t *testing.T) {
 	n := newRig(t).start("a", func(o *Options) { o.LogBytes = 100_000 })
 	c := n.connect(user("c", forever))

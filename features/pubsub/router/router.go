@@ -186,7 +186,7 @@ func (r *Router) Append(ctx context.Context, records ...state.Record) error {
 
 // upgradeRecords returns a state.Upgrade record if that is due, and otherwise none. mu must be held.
 func (r *Router) upgradeRecords() []state.Record {
-	if r.state.Upgraded() || r.o.Upgraded != nil && !r.o.Upgraded() {
+	if r.state.Upgraded() {
 		return nil
 	}
 	return []state.Record{&state.Upgrade{}}

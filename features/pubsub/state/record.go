@@ -105,8 +105,8 @@ type Saved struct {
 // is not a separate kind of record, because older nodes would not know that kind.
 func (s Saved) AsksForSave() bool { return s.Position == 0 }
 
-// Upgrade says that all nodes know copies, inherited queues and superseded wills. It is a record, because
-// all nodes must begin to use those rules at the same offset.
+// Upgrade turns on copies, inherited queues and superseded wills. It is a record, because a stored log can
+// begin with records that were applied without those rules.
 type Upgrade struct{}
 
 // The second byte of a record.

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
@@ -25,9 +24,6 @@ func (s *Store) Apply(ctx context.Context, r Rule, by device.Audit) (result stri
 		return "", fmt.Errorf("%w: %w", device.ErrArgument, err)
 	}
 	r.NameFrom = r.NameFrom.Given()
-	if err := s.checkUpgrade(&r); err != nil {
-		return "", err
-	}
 	generation, err := s.prepareGateway(ctx, r.Via)
 	if errors.Is(err, device.ErrNotFound) {
 		err = fmt.Errorf("%w; create the device first with 'gemello device create'", err)
@@ -117,7 +113,7 @@ func (s *Store) Unassign(ctx context.Context, ruleName, name string, by device.A
 
 // prepare checks that a change can be bound to a device, and returns the device's present generation.
 func (s *Store) prepare(ctx context.Context, deviceID string) (string, error) {
-	if err := cmp.Or(s.node.CheckLevel(actors.LevelSnapshots, "sensor rules"), device.ValidID(deviceID), s.catchUp(ctx)); err != nil {
+	if err := cmp.Or(device.ValidID(deviceID), s.catchUp(ctx)); err != nil {
 		return "", err
 	}
 	entry, err := s.node.Identity(ctx, device.Ref{Device: deviceID})

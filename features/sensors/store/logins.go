@@ -1,14 +1,12 @@
 package store
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
-	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest/mapping"
@@ -49,7 +47,7 @@ func (s *Store) prepareGateway(ctx context.Context, via string) (generation stri
 		return generation, err
 	}
 
-	if err := cmp.Or(s.node.CheckLevel(actors.LevelCorrections, "shared logins"), s.catchUp(ctx)); err != nil {
+	if err := s.catchUp(ctx); err != nil {
 		return "", err
 	}
 	if generation = s.LoginGeneration(via); generation == "" {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
@@ -86,9 +85,6 @@ func (s *Store) bind(ctx context.Context, in *api.SensorAssignment) (Assignment,
 		return a, fmt.Errorf("%w: a gateway cannot be its own sensor", device.ErrArgument)
 	}
 
-	if err := s.node.CheckLevel(actors.LevelSnapshots, "sensor rules"); err != nil {
-		return a, err
-	}
 	own, err := s.node.Identity(ctx, device.Ref{Device: a.DeviceID})
 	if err != nil {
 		return a, err
@@ -100,7 +96,7 @@ func (s *Store) bind(ctx context.Context, in *api.SensorAssignment) (Assignment,
 		if a.ViaGeneration == "" {
 			return a, fmt.Errorf("the gateway %.128q does not exist; create it with 'gemello mqtt logins set', and repeat the import%.0w", a.Via, device.ErrNoObject)
 		}
-		return a, s.node.CheckLevel(actors.LevelCorrections, "shared logins")
+		return a, nil
 	}
 
 	if err := device.ValidID(a.Via); err != nil {

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest/mapping"
@@ -65,14 +64,6 @@ func (r *Rule) compile() (*mapping.Pattern, error) {
 func (r *Rule) JoinsNames() bool {
 	p, err := r.compile()
 	return err == nil && p.JoinsNames()
-}
-
-// checkUpgrade refuses a valid rule that an earlier node of the cluster would misread.
-func (s *Store) checkUpgrade(r *Rule) error {
-	if p, err := r.compile(); err != nil || p.IsBasic() {
-		return err
-	}
-	return s.node.CheckLevel(actors.LevelCorrections, "sensor names from several parts or from keys")
 }
 
 // twin returns the initial twin of a sensor.

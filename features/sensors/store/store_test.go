@@ -27,7 +27,6 @@ type rig struct {
 func newRig(t *testing.T, node *actors.Node) *rig {
 	r := &rig{t: t, clock: time.Unix(1e9, 0)}
 	r.Store = New(node, mapping.Converter{WrapValues: true}, func() time.Time { return r.clock }, nil)
-	hubtest.Eventually(t, "the gate", func() bool { return node.CheckLevel(actors.LevelSnapshots, "") == nil })
 	return r
 }
 

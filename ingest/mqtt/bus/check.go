@@ -20,23 +20,18 @@ func CheckTopic(topic string) error {
 // its sender.
 const MaxMessage = 960 << 10
 
-// Limit returns how many bytes of payload and properties a new message may have (the setting
-// mqtt.max_message). The result is at least ingest.MaxMessage, which a nil Limit stands for.
-type Limit func() int
+// Limit says how many bytes of payload and properties a new message may have (the setting
+// mqtt.max_message). Zero stands for ingest.MaxMessage, which is the lowest limit.
+type Limit int
 
 // Bytes returns the limit.
-func (l Limit) Bytes() int {
-	if l == nil {
-		return ingest.MaxMessage
-	}
-	return l()
-}
+func (l Limit) Bytes() int { return max(int(l), ingest.MaxMessage) }
 
-// Allows reports whether a message may have size bytes. It calls l only for a large message.
-func (l Limit) Allows(size int) bool { return size <= ingest.MaxMessage || size <= l.Bytes() }
+// Allows reports whether a message may have size bytes.
+func (l Limit) Allows(size int) bool { return size <= l.Bytes() }
 
 // Check is [Limit.Check] with the highest limit.
-func Check(m *Message) error { return Limit(func() int { return MaxMessage }).Check(m) }
+func Check(m *Message) error { return Limit(MaxMessage).Check(m) }
 
 // Check returns why the broker refuses a message, or nil. The error wraps ingest.ErrInvalid or
 // ingest.ErrTooLarge.
