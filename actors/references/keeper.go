@@ -123,7 +123,7 @@ func (k *keeper) follow(ctx context.Context, declared map[string]pipeline.Refere
 	before := k.current() // first, so that a version that was stored while a topic was read is not replaced
 	read := map[origin]*followed{}
 	for _, key := range slices.Sorted(maps.Keys(declared)) {
-		from := origin{declared[key].Topic, declared[key].Registry, declared[key].Rules}
+		from := origin{declared[key].Topic, declared[key].Registry}
 		if from.topic == "" {
 			continue
 		}
@@ -172,7 +172,7 @@ func (k *keeper) store(ctx context.Context, key string, f *followed, versions []
 	if len(versions) > 0 {
 		newest = *versions[len(versions)-1]
 	}
-	if (origin{newest.Topic, newest.Registry, f.rules}) != f.origin && k.o.Now().Sub(newest.Created) < applyTime {
+	if (origin{newest.Topic, newest.Registry}) != f.origin && k.o.Now().Sub(newest.Created) < applyTime {
 		return outcome{} // an apply stores the data of a file or another topic before the definition
 	}
 	last := f.stored[key]

@@ -37,10 +37,6 @@ type Upload struct {
 	// Configured says that a node's configuration supplies the rows, which it does at every start.
 	// They are ignored unless they have changed, so that a restart does not undo a later upload.
 	Configured bool
-	// FormerDigest is that of [pipeline.Reference]. With KeepsFormer, a version with that digest stays in
-	// force, because the pipeline keeps the meaning that it had in an earlier release.
-	FormerDigest string
-	KeepsFormer  bool
 
 	after *uint64 // if set, the ID that the newest version must have; 0: there must be none
 }
@@ -106,10 +102,6 @@ func (p *prepared) changes(newest *Version) bool {
 	switch {
 	case newest == nil || newest.Topic != p.Topic || newest.Registry != p.Registry:
 		return true
-	case newest.Digest == p.FormerDigest && p.KeepsFormer:
-		return false
-	case p.Configured && p.FormerDigest != "" && newest.Configured == p.FormerDigest:
-		return newest.Digest == p.FormerDigest // otherwise a user has replaced the data since
 	case p.Configured:
 		return newest.Configured != p.version.Digest
 	}

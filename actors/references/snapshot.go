@@ -11,13 +11,11 @@ import (
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/sql/pipeline"
-	"github.com/gemello/gemello/windows"
 )
 
 // origin is a topic, and the registry with the schemas of its records, if there is one.
 type origin struct {
 	topic, registry string
-	rules           windows.Rules
 }
 
 // ErrSchema is wrapped by the error of a topic that cannot be read further until its registry responds.
@@ -45,8 +43,8 @@ const (
 
 // ReadTopic returns the newest row of each key of a topic, in the order of the keys. The error wraps
 // [eventlog.ErrNoTopic] if there is no such topic, and [pipeline.ErrReferenceSize] if it is too large.
-func (s *Store) ReadTopic(ctx context.Context, topic, registry string, rules windows.Rules) (pipeline.Rows, error) {
-	t := &snapshot{origin: origin{topic, registry, rules}}
+func (s *Store) ReadTopic(ctx context.Context, topic, registry string) (pipeline.Rows, error) {
+	t := &snapshot{origin: origin{topic, registry}}
 	if _, err := t.read(ctx, s.o.Log, s.rowReader(ctx, t.origin, func() bool { return false })); err != nil {
 		return "", err
 	}
@@ -118,7 +116,7 @@ func (s *Store) rowReader(ctx context.Context, from origin, waits func() bool) r
 	if from.registry == "" {
 		return func(value []byte) ([]byte, error) { return value, nil }
 	}
-	format := payload.AnyRegistered(s.o.Schemas(ctx, from.registry), from.rules)
+	format := payload.AnyRegistered(s.o.Schemas(ctx, from.registry), 0)
 	var decoder payload.Decoder
 	return func(value []byte) ([]byte, error) {
 		if _, framed := payload.SchemaID(value); !framed {

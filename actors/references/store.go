@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -69,8 +68,6 @@ type Store struct {
 
 	mu     sync.Mutex          // guards the following
 	parsed map[string]*Version // by the key of the setting, whose value never changes
-	// formerTypes has the results of HasFormerTypes for the versions in parsed.
-	formerTypes map[*Version]bool
 
 	loading sync.Mutex                         // guards tables, and is held while one is built, so that all partitions get the same
 	tables  map[string]weak.Pointer[sql.Table] // by digest
@@ -81,7 +78,7 @@ type catalog map[string][]*Version
 
 // New returns a store over the settings.
 func New(o Options) *Store {
-	s := &Store{o: o, metrics: newMetrics(o.Registerer), budget: MaxStoredBytes, formerTypes: map[*Version]bool{}, tables: map[string]weak.Pointer[sql.Table]{}}
+	s := &Store{o: o, metrics: newMetrics(o.Registerer), budget: MaxStoredBytes, tables: map[string]weak.Pointer[sql.Table]{}}
 	s.view = settings.NewView(o.Settings, versionPrefix, func(values map[string][]byte, _ catalog) catalog { return s.catalogOf(values) })
 	return s
 }
@@ -116,11 +113,6 @@ func (s *Store) catalogOf(values map[string][]byte) catalog {
 	for _, list := range all {
 		slices.SortFunc(list, func(a, b *Version) int { return cmp.Compare(a.ID, b.ID) })
 	}
-	for key, v := range s.parsed {
-		if parsed[key] == nil {
-			delete(s.formerTypes, v)
-		}
-	}
 	s.parsed = parsed
 	return all
 }
@@ -152,16 +144,10 @@ func (s *Store) Problem(key string) (problem string) {
 }
 
 // Rows returns the rows of a version.
-func (s *Store) Rows(v *Version) (pipeline.Rows, error) { return s.firstRows(v, math.MaxInt) }
-
-// firstRows returns the first chunks of a version, until they have at least the given size.
-func (s *Store) firstRows(v *Version, size int) (pipeline.Rows, error) {
+func (s *Store) Rows(v *Version) (pipeline.Rows, error) {
 	var b strings.Builder
-	b.Grow(min(v.Bytes, size, pipeline.MaxReferenceBytes))
+	b.Grow(min(v.Bytes, pipeline.MaxReferenceBytes))
 	for _, digest := range v.Chunks {
-		if b.Len() >= size {
-			break
-		}
 		text, err := decodeChunk(s.o.Settings.Get(chunkPrefix+digest), digest)
 		if err != nil {
 			return "", err

@@ -18,7 +18,6 @@ import (
 	"github.com/gemello/gemello/persistence/schemas"
 	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/sql/pipeline"
-	"github.com/gemello/gemello/windows"
 )
 
 // rig is a store over an embedded log, and the hub that its keeper sees.
@@ -183,26 +182,7 @@ func TestATopicBecomesVersions(t *testing.T) {
 	r.expect(2, "{\"n\":3}\n")
 }
 
-func TestAnUnchangedFileKeepsItsTypesOverAnUpgrade(t *testing.T) {
-	for name, c := range map[string]struct {
-		newest                  Version
-		configured, keeps, want bool
-	}{
-		"applied again":              {Version{Digest: "former"}, false, true, false},
-		"applied with the new rules": {Version{Digest: "former"}, false, false, true},
-		"a changed file":             {Version{Digest: "other"}, false, true, true},
-		"a start":                    {Version{Digest: "former", Configured: "former"}, true, true, false},
-		"a start with the new rules": {Version{Digest: "former", Configured: "former"}, true, false, true},
-		"a start does not undo set":  {Version{Digest: "other", Configured: "former"}, true, false, false},
-	} {
-		p := prepared{Upload: Upload{Configured: c.configured, FormerDigest: "former", KeepsFormer: c.keeps}, version: Version{Digest: "new"}}
-		if got := p.changes(&c.newest); got != c.want {
-			t.Errorf("%s: a new version is stored: %t", name, got)
-		}
-	}
-}
-
-func TestATopicWaitsForALaggingRegistryAndFollowsThePipelinesRules(t *testing.T) {
+func TestATopicWaitsForALaggingRegistry(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
 	known := map[uint32]*payload.Schema{}
@@ -218,13 +198,9 @@ func TestATopicWaitsForALaggingRegistryAndFollowsThePipelinesRules(t *testing.T)
 		appender.Append(t.Context(), &eventlog.Record{Topic: "sims", Key: []byte{id}, Value: []byte{0, 0, 0, 0, id, 2, 7}}, func(_ *eventlog.Record, err error) { done <- err })
 		r.check(<-done)
 	}
-	r.declared["p/r"] = pipeline.Reference{Topic: "sims", Registry: "registry", Rules: windows.Rules5}
+	r.declared["p/r"] = pipeline.Reference{Topic: "sims", Registry: "registry"}
 	r.after(time.Second)
 	known[0] = payload.NewSchema(payload.SchemaText{Text: `{"type":"record","name":"R","fields":[{"name":"n","type":{"type":"bytes","logicalType":"decimal","precision":19}}]}`})
 	r.after(schemas.MaxLag)
-	r.expect(1, "{\"n\":7.0}\n")
-	r.declared["p/r"] = pipeline.Reference{Topic: "sims", Registry: "registry", Rules: windows.Rules6}
-	r.after(time.Second)
-	r.after(schemas.MaxLag)
-	r.expect(2, "{\"n\":7}\n")
+	r.expect(1, "{\"n\":7}\n")
 }

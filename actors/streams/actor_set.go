@@ -6,7 +6,6 @@ import (
 	"fmt"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
-	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/fanout"
@@ -19,9 +18,6 @@ import (
 // nothing if any key is invalid. Each partition commits by itself, so after another error the caller must
 // repeat the call. The audit record is durable before.
 func (rn *Runner) SetActors(ctx context.Context, name string, views []actor.View, a device.Audit) error {
-	if !rn.Settings.Has(settings.SnapshotsReady) { // an earlier build would take the request for a listing
-		return catalog.UpgradeError(name, "loading the state of actors")
-	}
 	requests, err := rn.setRequests(ctx, name, views)
 	if err != nil {
 		return err

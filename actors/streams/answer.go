@@ -48,7 +48,7 @@ type (
 		Behind    map[string]pipelines.Behind // the pipelines with positions of their own
 		Foreign   bool                        // see hasForeignWriter
 		Remarks   map[string]remark.Tally     // of the last minutes, by pipeline
-		Weeks     map[string]remark.Tally     // of the last seven days: see weekOf
+		Weeks     map[string]remark.Tally     // of the last seven days
 		Awaits    string                      // why the core cannot get the schema that it waits for
 		// Follows is the version of the settings that the core is known to run by, 0 if none is
 		// known. It is nil in the answer of a release that does not report it.

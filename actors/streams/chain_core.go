@@ -6,7 +6,6 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/pipelines"
-	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
 )
@@ -92,7 +91,7 @@ func (c *pipelinesCore) guide(run pipelines.Run, first *sql.Query, into string) 
 	if awaited := all.awaited.Load(); awaited != nil {
 		g.Awaited = (*awaited)[outputName{run.Name, into}]
 	}
-	if c.chain.demand == nil && c.runner.Settings.Has(settings.SnapshotsReady) {
+	if c.chain.demand == nil {
 		c.chain.demand = c.runner.demandOf
 	}
 	g.Demand, g.Required = c.chain.demand, c.runner.awaited.watermarks(all, run.Name)

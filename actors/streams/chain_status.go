@@ -28,10 +28,6 @@ func (rn *Runner) ChainWarnings(d *pipelines.Definition, queries []*sql.Query) [
 // warnOfChains adds the [Runner.ChainWarnings] to a status.
 func (rn *Runner) warnOfChains(s *Status, queries []*sql.Query) {
 	d := &s.Definition
-	if d.Rules.OrNewest() < windows.Rules5 {
-		return
-	}
-
 	c := rn.chains.Load()
 	for _, l := range c.linksOf(d, queries) {
 		s.warnOf(rn.linkWarning(d, l))
@@ -61,15 +57,12 @@ func (rn *Runner) linkWarning(reader *pipelines.Definition, l link) (warning.Pro
 	case w.Repair > 0 && reader.Repair == 0:
 		return skipsCorrections, fmt.Sprintf("the pipeline %q, which writes topic %s, repairs its rows, and a reader without the setting repair skips those corrections; %s",
 			w.Name, l.leaf.Source, l.remedyForCorrections())
-	case revises && reader.Repair == 0 && reader.Rules.OrNewest() >= windows.Rules6 && !reader.Messages: // a message has no label
+	case revises && reader.Repair == 0 && !reader.Messages: // a message has no label
 		return skipsCorrections, fmt.Sprintf("the pipeline %q, which writes topic %s, uses GRACE or accept, so it can write the row of a window again, "+
 			"and a reader without the setting repair counts only the first version; %s", w.Name, l.leaf.Source, l.remedyForCorrections())
 	case revises && reader.Repair == 0:
 		return countsRevisions, fmt.Sprintf("the pipeline %q, which writes topic %s, uses GRACE or accept, so it can write the row of a window again, "+
 			"and a reader counts each revision as another row; remove GRACE and accept from the writer, and raise its setting delay instead", w.Name, l.leaf.Source)
-	case w.Rules.OrNewest() < windows.Rules5 && w.Arrival != "read" && slices.ContainsFunc(l.writer.query.Leaves(), rn.hasProducerTime):
-		return silentWriter, fmt.Sprintf("the pipeline %q, which writes topic %s, follows older SQL rules, so its readers wait for as long as a partition of its source is silent; "+
-			"run \"%s\"", w.Name, l.leaf.Source, shellword.Gemello("pipeline", "upgrade").Operands(w.Name))
 	}
 	return warning.Problem{}, ""
 }
@@ -124,7 +117,7 @@ func (l link) remedyForCorrections() string {
 // Such a writer has no clock, since the first record of a producer may have any timestamp.
 func (rn *Runner) emptyWriterWarnings(ctx context.Context, s *Status, queries []*sql.Query) (list []pipeline.Warning) {
 	started := func(p Partition) bool { return p.Position > p.Start && !p.Merges }
-	if s.Definition.Rules.OrNewest() < windows.Rules5 || !slices.ContainsFunc(s.Partitions, started) {
+	if !slices.ContainsFunc(s.Partitions, started) {
 		return nil
 	}
 	for _, l := range rn.chains.Load().followedBy(&s.Definition, queries) {
@@ -140,28 +133,6 @@ func (rn *Runner) emptyWriterWarnings(ctx context.Context, s *Status, queries []
 	return list
 }
 
-// chainChanges lists what Rules6 would change for a reader of other pipelines.
-func (c *chains) chainChanges(d *pipelines.Definition, queries []*sql.Query) (changes []string) {
-	if d.Rules.OrNewest() >= windows.Rules6 {
-		return nil
-	}
-	readsWindows := func(leaf *sql.Query) bool {
-		return slices.ContainsFunc(c.writersOf(leaf), func(w *output) bool { return w.query.FollowsWindow() })
-	}
-	if !d.Messages && slices.ContainsFunc(sql.Leaves(queries), readsWindows) {
-		changes = append(changes, "a row that the source's writer revises or writes again is skipped, not counted twice")
-	}
-	if slices.ContainsFunc(c.linksOf(d, queries), func(l link) bool {
-		return l.obstacle != "" && l.leaf.TimeColumn != "" && !l.writer.query.FollowsWindow()
-	}) {
-		changes = append(changes, "the watermark also follows the System.Timestamp() of a writer without windows")
-	}
-	if slices.ContainsFunc(sql.Leaves(queries), func(leaf *sql.Query) bool { return leaf.ReadsTimeColumn() && len(c.writersOf(leaf)) > 0 }) {
-		changes = append(changes, "the $time of a window's row is the end of that window")
-	}
-	return changes
-}
-
 // hasProducerTime reports whether producers set the timestamps in the source of a leaf.
 func (rn *Runner) hasProducerTime(leaf *sql.Query) bool {
 	s := rn.inputOf(leaf)
@@ -175,7 +146,7 @@ func (rn *Runner) ReaderWarnings(writer *pipelines.Definition, others []pipeline
 	for i := range others {
 		d := &others[i]
 		t, _ := rn.catalog.Compile(d)
-		if d.Rules.OrNewest() < windows.Rules5 || !slices.ContainsFunc(t.Topics, func(q catalog.QueryTopics) bool { return written.Writes(q.Source) }) {
+		if !slices.ContainsFunc(t.Topics, func(q catalog.QueryTopics) bool { return written.Writes(q.Source) }) {
 			continue
 		}
 		for _, l := range rn.chains.Load().linksOf(d, t.Plan) {
@@ -190,7 +161,7 @@ func (rn *Runner) ReaderWarnings(writer *pipelines.Definition, others []pipeline
 // foreignWarning returns the warning about another producer on a topic that a pipeline would follow, or "".
 func (rn *Runner) foreignWarning(d *pipelines.Definition, queries []*sql.Query, topic string) string {
 	for _, l := range rn.chains.Load().followedBy(d, queries) {
-		if l.leaf.Source == topic && d.Rules.OrNewest() >= windows.Rules5 {
+		if l.leaf.Source == topic {
 			return clockDecides(l.writer.def.Name, topic, "the topic also has other writers, such as a Kafka client; give the client its own topic")
 		}
 	}
@@ -243,7 +214,7 @@ func (rn *Runner) NoteDeletedWriter(writer string, values map[string][]byte) (en
 
 // ExplainChains adds to the explanation of an open window which writers a query waits for.
 func (rn *Runner) ExplainChains(ctx context.Context, w *pipelines.Why, s *Status, root *sql.Query) {
-	if w.Closed || s.Definition.Rules.OrNewest() < windows.Rules5 {
+	if w.Closed {
 		return
 	}
 

@@ -9,7 +9,6 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/internal/pause"
-	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
@@ -76,7 +75,7 @@ func (rn *Runner) findChains(runs settings.Runs) {
 				c.former[topic] = writer
 			}
 
-			couldFollow := leaf.TimeColumn != "" && !leaf.FromDevices && o.def.Rules.OrNewest() >= windows.Rules5
+			couldFollow := leaf.TimeColumn != "" && !leaf.FromDevices
 			unwritten := c.writers[topic] == nil && !c.routed[topic]
 			if couldFollow && unwritten {
 				c.vacant[topic] = true
@@ -147,7 +146,7 @@ func (c *chains) writersOf(leaf *sql.Query) []*output {
 
 // follows reports whether a leaf of an output follows the writer of its source.
 func (l linker) follows(o *output, leaf *sql.Query) bool {
-	if o.def.Rules.OrNewest() < windows.Rules5 || len(l.writersOf(leaf)) == 0 {
+	if len(l.writersOf(leaf)) == 0 {
 		return false
 	}
 	follows, known := l.known[linkedLeaf{o, leaf}]
@@ -176,12 +175,7 @@ func (l linker) obstacle(o *output, leaf *sql.Query) string {
 		return "the topic also has other writers, because a route sends other messages there; give the route another destination"
 	}
 	for _, w := range writers {
-		switch {
-		case w.query.GivesRowTimes(leaf, func(leaf *sql.Query) bool { return l.follows(w, leaf) }):
-		case o.def.Rules.OrNewest() < windows.Rules6:
-			return "the column " + leaf.TimeColumn + " is not the end of the writer's window" + remedy +
-				fmt.Sprintf(`; if the writer has no window, also run "%s"`, shellword.Gemello("pipeline", "upgrade").Operands(o.def.Name))
-		default:
+		if !w.query.GivesRowTimes(leaf, func(leaf *sql.Query) bool { return l.follows(w, leaf) }) {
 			return "the column " + leaf.TimeColumn + " is not the writer's System.Timestamp()" + remedy
 		}
 	}
@@ -204,7 +198,7 @@ type link struct {
 	leaf     *sql.Query
 	writer   *output    // the newest run
 	reader   *sql.Query // that has the leaf
-	obstacle string     // "": the leaf follows the writer, if its pipeline has Rules5
+	obstacle string     // "": the leaf follows the writer
 }
 
 // linksOf returns the links of a definition, which need not be stored. It leaves out the queries whose

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
-	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/windows"
 )
@@ -29,9 +28,9 @@ const (
 	demandLooksPerTick = 20
 )
 
-// noteDue adds to a checkpoint what its pipelines wait for, once all nodes can read that.
+// noteDue adds to a checkpoint what its pipelines wait for.
 func (c *pipelinesCore) noteDue(cp *recovery.Checkpoint) {
-	if cp.Partitions == 0 || !c.runner.Settings.Has(settings.SnapshotsReady) {
+	if cp.Partitions == 0 {
 		return
 	}
 	rest := cp.Pipelines // in the order of EachDue

@@ -88,7 +88,7 @@ func (rn *Runner) followEarlierGrowth(ctx context.Context, plan *sourcePlan, fir
 			names = append(names, d.Name)
 		}
 	}
-	if len(names) == 0 || !rn.Settings.Has(settings.SnapshotsReady) {
+	if len(names) == 0 {
 		return nil
 	}
 

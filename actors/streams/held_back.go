@@ -42,9 +42,6 @@ func (rn *Runner) sendersToStop(ctx context.Context, courses map[string]*setting
 
 // heldBackOn is sendersToStop for the pipelines of one shuffle topic.
 func (rn *Runner) heldBackOn(ctx context.Context, shuffle *source, courses map[string]*settings.Course) map[string]string {
-	if !shuffle.plan.Load().parks {
-		return nil
-	}
 	ctx, cancel := context.WithTimeout(ctx, heldBackTimeout)
 	defer cancel()
 	plan, shuffled := shuffle.plan.Load(), map[string]bool{}

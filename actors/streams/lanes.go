@@ -98,7 +98,7 @@ func (c *pipelinesCore) direct(plan *sourcePlan) {
 			duties[pipelines.RunOf(d)] = &duty
 		}
 	}
-	c.Direct(duties, plan.parks)
+	c.Direct(duties, true)
 	c.directed = plan
 }
 

@@ -17,9 +17,7 @@ func ChainsAmong(all []*pipelines.Definition, d *pipelines.Definition) (list []t
 	}
 	queries, _ := pipelines.Compile(d, true)
 	for _, l := range c.followedBy(d, queries) {
-		if d.Rules.OrNewest() >= windows.Rules5 {
-			list = append(list, trial.Chain{Source: l.leaf.Source, Column: l.leaf.TimeColumn, Until: windows.MaxTick})
-		}
+		list = append(list, trial.Chain{Source: l.leaf.Source, Column: l.leaf.TimeColumn, Until: windows.MaxTick})
 	}
 	return list
 }

@@ -81,13 +81,6 @@ func (s *Status) lagProblem() []warning.Problem {
 
 // runProblems returns the problems with the way in which the pipeline runs.
 func (s *Status) runProblems() (list []warning.Problem) {
-	if text := s.rulesText(); text != "" {
-		list = append(list, warning.Problem{
-			Code: "olderRules", Severity: warning.Minor, Details: []string{text},
-			Message: fmt.Sprintf("the pipeline keeps version %d of the SQL rules, and newer rules can give other rows", s.Definition.Rules),
-			Action:  fmt.Sprintf("run '%s'", shellword.Gemello("pipeline", "upgrade").Operands(s.Definition.Name)),
-		})
-	}
 	if text := s.slowsText(); text != "" {
 		list = append(list, warning.Problem{
 			Code: "slowsOthers", Severity: warning.Minor, Details: []string{text},
@@ -194,7 +187,7 @@ var (
 	silentWriter = warning.Problem{
 		Code: "waitsForWriter", Severity: warning.Minor,
 		Message: "windows cannot close while the input of the source's writer is silent",
-		Action:  "send a record to that input, or upgrade a writer that follows older SQL rules",
+		Action:  "send a record to that input",
 	}
 	unmergedPartitions = warning.Problem{
 		Code: "partitionsUnmerged", Severity: warning.Major,

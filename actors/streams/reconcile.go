@@ -60,7 +60,6 @@ func (rn *Runner) prepare(ctx context.Context, runs settings.Runs) []catalog.Pre
 	rn.reconcileTwins(ctx, defs, list, runs.Version)
 
 	rn.logWarnings(defs, list)
-	rn.metrics.SetOutdated(rn.countOutdated(defs, list))
 	return list
 }
 
@@ -130,7 +129,7 @@ func (rn *Runner) startSources(ctx context.Context, next assignment, runs settin
 		defs := next.runs[topic]
 		plan := &sourcePlan{
 			version: runs.Version, pipelines: defs, references: rn.newestReferences(defs), enriched: rn.catalog.Enriches(),
-			courses: runs.Courses, parks: rn.Settings.Has(settings.GraphsReady), stopped: stopped,
+			courses: runs.Courses, stopped: stopped,
 		}
 
 		if err := rn.ensureSource(ctx, topic, plan, next.results); err != nil {

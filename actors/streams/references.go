@@ -109,7 +109,7 @@ func (u *referenceUsers) Declared() (map[string]pipeline.Reference, error) {
 	u.declared, u.version = map[string]pipeline.Reference{}, version
 	for i := range defs {
 		for _, r := range defs[i].References.List() {
-			r.Registry, r.Rules = defs[i].RegistryOf(r), defs[i].Rules
+			r.Registry = defs[i].RegistryOf(r)
 			u.declared[pipeline.ReferenceKey(defs[i].Name, r.Name)] = r
 		}
 	}

@@ -18,8 +18,7 @@ import (
 // remarkWeeks keeps the counts of the last seven days for the pipelines of one core.
 //
 // Each checkpoint has the counts as of its offset, a replay counts nothing, and recovery ends with loading
-// the counts. So an event counts once, whichever node takes the core. A node of an earlier release ignores
-// the counts, and they start again.
+// the counts. So an event counts once, whichever node takes the core.
 //
 // Why not a record of their own that is written only after a change: a node that takes over would have to
 // search the topic for that record before it could go on.
@@ -126,12 +125,4 @@ func (w *remarkWeeks) encode(now windows.Tick, last bool, compressors *sync.Pool
 		}
 	}
 	return w.stored
-}
-
-// weekOf returns a pipeline's counts. A node of an earlier release reports only the last minutes.
-func (r *report) weekOf(name string) remark.Tally {
-	if r.Weeks == nil {
-		return r.Remarks[name]
-	}
-	return r.Weeks[name]
 }

@@ -39,7 +39,7 @@ func StrayText(records, topic, key string, dedups bool) string {
 // Remarks returns what a user should know about a pipeline beside its state: the warnings about its definition and
 // its records, and then the notes, which need no attention.
 func (s *Status) Remarks() []string {
-	others := []string{s.rulesText(), s.slowsText(), s.heldBackText(), s.skippedText()}
+	others := []string{s.slowsText(), s.heldBackText(), s.skippedText()}
 	list := slices.Concat(pipeline.Texts(s.Warnings), others, s.RecordRemarks(), s.Affected(), []string{s.waitingEdit})
 	return slices.DeleteFunc(list, func(text string) bool { return text == "" })
 }
@@ -50,9 +50,6 @@ const minUncompared = 100
 // RecordRemarks returns warnings about the records that the pipeline has read, each with a count
 // since the node started to read them.
 func (s *Status) RecordRemarks() (list []string) {
-	if s.Upgrade != "" {
-		list = append(list, s.Upgrade)
-	}
 	for _, p := range s.figureProblems() {
 		list = append(list, p.Details...)
 	}

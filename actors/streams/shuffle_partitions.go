@@ -17,8 +17,7 @@ import (
 //     an edit (see package handover).
 //   - A core of the shuffle topic has only the runs that use its partition. Any other run would wait for
 //     watermarks forever. A partition that no run uses has no core.
-//   - A definition without a number uses all partitions, as earlier releases do. No definition gets a
-//     number before all nodes are upgraded.
+//   - A definition without a number uses all partitions.
 //
 // Why not create the topic with fewer partitions: existing hubs have the topic already, and a large
 // join must be able to use every node.

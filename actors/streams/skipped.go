@@ -14,7 +14,7 @@ import (
 )
 
 // Skipped counts the records of one partition that a pipeline did not read: retention deleted them
-// while it was behind, or it was suspended before all nodes were upgraded.
+// while it was behind.
 type Skipped struct {
 	Total   int64 // since the pipeline was created
 	Current int64 // of those, in the suspension that still lasts
@@ -25,9 +25,7 @@ type Skipped struct {
 // Each checkpoint has the counts as of its offset, and recovery ends with loading them. So a
 // record is counted once, whatever is replayed and whichever node takes the core.
 //
-// The counts are a prefix of the reason of a pipeline's first entry in the checkpoint. A field of
-// their own would need a new version of the checkpoint, which the older nodes of a cluster can't
-// read; they carry the reason along without looking at it.
+// The counts are a prefix of the reason of a pipeline's first entry in the checkpoint.
 type skipTally struct {
 	suspended map[string]bool
 	byName    map[string]Skipped

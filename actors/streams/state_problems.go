@@ -10,7 +10,6 @@ import (
 
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/partition/pipelines"
-	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams/reach"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/windows"
@@ -45,7 +44,7 @@ func (rn *Runner) stateProblems(hosts []*host.Host, only string) (list []StatePr
 			list = append(list, StateProblem{name, f.at.Time(), f.lossText()})
 		}
 		if len(f.unprotected) > 0 {
-			list = append(list, StateProblem{Pipeline: name, Text: f.riskText(rn.Settings.Has(settings.SnapshotsReady))})
+			list = append(list, StateProblem{Pipeline: name, Text: f.riskText()})
 		}
 	}
 	return list
@@ -92,12 +91,9 @@ func (f *stateFacts) lossText() string {
 		cause, f.until.Time().UTC().Format(time.RFC3339), device.HeaderIncomplete)
 }
 
-func (f *stateFacts) riskText(upgraded bool) string {
+func (f *stateFacts) riskText() string {
 	next := "until the node has written a snapshot"
-	switch {
-	case !upgraded:
-		next = "until all nodes are upgraded and can write snapshots"
-	case f.refusal != nil:
+	if f.refusal != nil {
 		next += ", which fails: " + f.refusal.Error()
 	}
 	return fmt.Sprintf("retention has deleted input of the pipeline's state from %s, so that state is only on its node's disk, and stays on that node %s",

@@ -26,8 +26,6 @@ type Status struct {
 	State      string   // "running", "starting", "suspended", "waiting", StateCatchingUp or StateSwitching
 	Cause      string
 	Warnings   []pipeline.Warning // about the definition
-	Upgrade    string             // names the nodes that run an earlier build; "": there are none
-	NewerRules []string           // what the newest SQL rules would change in its rows
 	Partitions []Partition
 
 	CatchUp    CatchUp   // while the state is StateCatchingUp
@@ -111,12 +109,11 @@ func (rn *Runner) PipelineStatus(ctx context.Context, d pipelines.Definition, se
 		return Status{Definition: d, State: "waiting", Cause: err.Error()}
 	}
 
-	s := Status{Definition: d, Inputs: t.SourceTopics(), Into: t.ResultTopics(), NewerRules: rn.newerRules(&d, &t)}
+	s := Status{Definition: d, Inputs: t.SourceTopics(), Into: t.ResultTopics()}
 	s.now = windows.TickOf(rn.Group.Now())
 
 	rn.mu.Lock()
 	s.Cause = rn.setupErrors[d.Name]
-	s.Upgrade = rn.upgradeNotice
 	rn.mu.Unlock()
 
 	sources, _ := rn.SourcesOf(&d) // its topics are known

@@ -86,7 +86,7 @@ func (sum *reportSum) addPartition(p Partition, r *report) {
 	case own >= 0:
 		// The core has switched to the pipeline.
 		p.Figures = r.Pipelines[own]
-		sum.affected.Merge(r.weekOf(name))
+		sum.affected.Merge(r.Weeks[name])
 		sum.running++
 	}
 

@@ -54,18 +54,6 @@ func TestAdminPipelines(t *testing.T) {
 	apitest.WantAdminError(t, b.Call("DELETE", "/api/v1/pipelines/temp", ""), 404, "NotFound")
 }
 
-func TestAdminSwitchesAPipelineToNewRules(t *testing.T) {
-	b := newAdminBench(t)
-	apitest.WantAdminError(t, b.Call("PUT", "/api/v1/pipelines/p?newRules=soon", `{"query":"q"}`), 400, "ArgumentInvalid")
-	apitest.WantAdminError(t, b.Call("POST", "/api/v1/pipelines/p/upgrade", ""), 404, "NotFound")
-	if w := b.Call("PUT", "/api/v1/pipelines/p?newRules=true", `{"query":"q"}`); w.Code != 200 || !b.pipelines.How.NewRules {
-		t.Errorf("apply: %d with %+v", w.Code, b.pipelines.How)
-	}
-	if w := b.Call("POST", "/api/v1/pipelines/p/upgrade?restart=true", ""); w.Code != 200 || !b.pipelines.How.Restart {
-		t.Errorf("upgrade: %d with %+v", w.Code, b.pipelines.How)
-	}
-}
-
 func TestBodiesAreReadAsEditorsSaveThem(t *testing.T) {
 	b := newAdminBench(t)
 	if w := b.Call("PUT", "/api/v1/pipelines/a", "\ufeff"+`{"query":"SELECT 'Büro'"}`); w.Code != 200 || b.pipelines.Definition.Query != "SELECT 'Büro'" {

@@ -24,8 +24,6 @@ type Pipelines interface {
 	Apply(ctx context.Context, defs []pipeline.Definition, o ApplyOptions, a device.Audit) ([]Pipeline, error)
 	// Resume lets a suspended pipeline go on where it has stopped.
 	Resume(ctx context.Context, name string, a device.Audit) (Pipeline, error)
-	// Upgrade applies the stored definition of a pipeline with the newest SQL rules.
-	Upgrade(ctx context.Context, name string, restart bool, a device.Audit) (Pipeline, error)
 	Delete(ctx context.Context, name string, a device.Audit) error
 	// Check says what Apply would do. It changes nothing.
 	Check(ctx context.Context, d pipeline.Definition) (PipelineCheck, error)
@@ -62,10 +60,7 @@ type Pipeline struct {
 	CatchUp    *PipelineCatchUp    `json:"catchUp,omitempty"`    // while the state is catching-up
 	Switch     *PipelineSwitch     `json:"switch,omitempty"`     // of the newest edit
 	Backfilled bool                `json:"backfilled,omitempty"` // it was started in the past
-	// Rules is the version of the SQL rules that the pipeline follows. NewerRules lists what the newest
-	// version would change in its rows.
-	Rules      int      `json:"rules,omitempty"`
-	NewerRules []string `json:"newerRules,omitempty"`
+	NewerRules []string            `json:"-"`                    // always empty
 	// Skipped is the sum over the partitions.
 	Skipped int64 `json:"skipped,omitempty"`
 	// SnapshotBytes is the size of the copies of its state in the log.

@@ -50,7 +50,6 @@ func Routes(o Options) []rest.Route {
 		{Method: "POST", Path: "pipelines/{pipeline}/resume", Name: "resume_pipeline", Right: users.Operate, Missing: noPipelines, Handle: a.resumePipeline},
 		{Method: "GET", Path: "pipelines/{pipeline}/time", Name: "pipeline_time", Right: users.ReadHub, Missing: noPipelines, Handle: a.pipelineTime},
 		{Method: "POST", Path: "pipelines/{pipeline}/try", Name: "try_pipeline", Right: users.ReadHub, Missing: noPipelines, Handle: a.tryPipeline},
-		{Method: "POST", Path: "pipelines/{pipeline}/upgrade", Name: "upgrade_pipeline", Right: users.Operate, Missing: noPipelines, Edits: true, Handle: a.upgradePipeline},
 		{Method: "GET", Path: "pipelines/{pipeline}/why", Name: "why_pipeline", Right: users.ReadHub, Missing: noPipelines, Handle: a.whyPipeline},
 		{Method: "GET", Path: "topics/{topic}/fields", Name: "list_fields", Right: users.ReadTopics, Group: rest.Filtered, Missing: noPipelines, Handle: a.sourceFields},
 

@@ -30,8 +30,6 @@ type PipelineSpec struct {
 	Arrival      string `json:"arrival,omitempty"`
 
 	ShufflePartitions int `json:"shufflePartitions,omitempty"`
-	// SQLRules asks for a version of the SQL rules. Only requests have it.
-	SQLRules windows.Rules `json:"sqlRules,omitempty"`
 
 	Inputs  pipeline.Names `json:"inputs,omitempty"`
 	Outputs pipeline.Names `json:"outputs,omitempty"`
@@ -60,7 +58,7 @@ func SpecOf(d *pipeline.Definition) PipelineSpec {
 		Inputs: d.Inputs, Outputs: d.Outputs, Functions: d.Functions, References: d.References,
 		Format: d.Format, Delimiter: d.Delimiter, Header: d.Header, Columns: d.Columns,
 		Proto: d.Proto, Message: d.Message, Precision: d.Precision, Decoder: d.Decoder, Schema: d.Schema, Registry: d.Registry,
-		ShufflePartitions: d.ShufflePartitions, SQLRules: d.Rules, SoFar: d.SoFar,
+		ShufflePartitions: d.ShufflePartitions, SoFar: d.SoFar,
 	}
 	if d.Grace != 0 {
 		s.Grace = d.Grace.Duration().String()
@@ -94,9 +92,8 @@ type pipelineBody struct {
 	FileStateTTL     string `json:"state_ttl"`
 	FileOnEarly      string `json:"on_early"`
 
-	FileSoFar             bool          `json:"so_far"`
-	FileShufflePartitions int           `json:"shuffle_partitions"`
-	FileSQLRules          windows.Rules `json:"sql_rules"`
+	FileSoFar             bool `json:"so_far"`
+	FileShufflePartitions int  `json:"shuffle_partitions"`
 }
 
 // definition is the way back from SpecOf; what the body leaves out has its default.
@@ -112,7 +109,6 @@ func (b *pipelineBody) definition() (pipeline.Definition, *pipeline.Error) {
 	d.OnEarly = cmp.Or(b.OnEarly, b.FileOnEarly, d.OnEarly)
 	d.ShufflePartitions = cmp.Or(b.ShufflePartitions, b.FileShufflePartitions)
 	d.SoFar = b.SoFar || b.FileSoFar
-	d.Rules = cmp.Or(b.SQLRules, b.FileSQLRules)
 	d.Key, d.Arrival = cmp.Or(b.Key, d.Key), cmp.Or(b.Arrival, d.Arrival)
 	given := map[string]bool{}
 	for _, s := range []struct {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/internal/pasttime"
 )
 
@@ -19,7 +18,6 @@ type ApplyOptions struct {
 	FromStart bool      // with the oldest record
 	From      time.Time // with the rows of this time
 	Restart   bool      // changed queries drop their open windows
-	NewRules  bool      // unchanged queries get the newest SQL rules too
 }
 
 // PipelineCatchUp is the progress of a pipeline that is reading records from the past, in offsets of
@@ -54,10 +52,7 @@ func applyOptionsOf(q url.Values, now time.Time) (o ApplyOptions, err error) {
 			return o, err
 		}
 	}
-	if o.Restart, err = applyFlag(q, "restart"); err != nil {
-		return o, err
-	}
-	o.NewRules, err = applyFlag(q, "newRules")
+	o.Restart, err = applyFlag(q, "restart")
 	return o, err
 }
 
@@ -68,25 +63,6 @@ func applyFlag(q url.Values, name string) (bool, error) {
 		return false, fmt.Errorf("%w: %s must be true or false, not %.40q", device.ErrArgument, name, q.Get(name))
 	}
 	return on, nil
-}
-
-func (a *handlers) upgradePipeline(ctx context.Context, c *rest.Call) error {
-	name, err := pipelineName(c)
-	if err != nil {
-		return err
-	}
-	restart, err := applyFlag(c.R.URL.Query(), "restart")
-	if err != nil {
-		return err
-	}
-	p, err := a.Pipelines.Upgrade(ctx, name, restart, c.Audit)
-	if err != nil {
-		return err
-	}
-	if resource.RequestOf(ctx).DryRun {
-		return c.Empty(http.StatusNoContent)
-	}
-	return c.Reply(http.StatusOK, rest.Marshal(p))
 }
 
 func (a *handlers) resumePipeline(ctx context.Context, c *rest.Call) error {

@@ -5,64 +5,57 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/gemello/gemello/windows"
 )
 
-func TestFunctionsFollowTheRulesOfTheirPipeline(t *testing.T) {
+func TestWhatFunctionsGive(t *testing.T) {
 	const (
 		both  = "pair AS (SELECT v FROM s UNION SELECT v FROM s), "
 		count = " SELECT COUNT(DISTINCT id) AS r FROM named GROUP BY TumblingWindow(day, 1)"
 	)
-	for _, c := range []struct{ name, query, before, now string }{
-		{"a GUID after a UNION", "WITH " + both + "named AS (SELECT udf.guid() AS id FROM pair)" + count, "1", "2"},
-		{"a GUID before a UNION", "WITH one AS (SELECT udf.guid() AS id FROM s), named AS (SELECT id FROM one UNION SELECT id FROM one)" + count, "1", "1"},
-		{"a GUID between two UNIONs", "WITH " + both + "two AS (SELECT udf.guid() AS id FROM pair), named AS (SELECT id FROM two UNION SELECT id FROM two)" + count, "1", "2"},
-		{"a GUID after a UNION and LAG", "WITH " + both + "named AS (SELECT udf.guid() AS id, LAG(v) OVER (LIMIT DURATION(hour, 1)) AS p FROM pair)" + count, "1", "2"},
+	for _, c := range []struct{ name, query, want string }{
+		{"a GUID after a UNION", "WITH " + both + "named AS (SELECT udf.guid() AS id FROM pair)" + count, "2"},
+		{"a GUID before a UNION", "WITH one AS (SELECT udf.guid() AS id FROM s), named AS (SELECT id FROM one UNION SELECT id FROM one)" + count, "1"},
+		{"a GUID between two UNIONs", "WITH " + both + "two AS (SELECT udf.guid() AS id FROM pair), named AS (SELECT id FROM two UNION SELECT id FROM two)" + count, "2"},
+		{"a GUID after a UNION and LAG", "WITH " + both + "named AS (SELECT udf.guid() AS id, LAG(v) OVER (LIMIT DURATION(hour, 1)) AS p FROM pair)" + count, "2"},
 		{"a GUID after a UNION of windows", "WITH w AS (SELECT COUNT(*) AS v FROM s GROUP BY TumblingWindow(hour, 1)), " +
-			strings.ReplaceAll(both, "FROM s", "FROM w") + "named AS (SELECT udf.guid() AS id FROM pair)" + count, "1", "2"},
-		{"RegExp.$1", "SELECT udf.digit(v) AS r FROM s", "null", "7"},
-		{"atob", "SELECT udf.byte() AS r FROM s", "0", "65"},
-		{"decodeUplink after a helper", "SELECT udf.codec() AS r FROM s", "1", "2"},
+			strings.ReplaceAll(both, "FROM s", "FROM w") + "named AS (SELECT udf.guid() AS id FROM pair)" + count, "2"},
+		{"RegExp.$1", "SELECT udf.digit(v) AS r FROM s", "7"},
+		{"atob", "SELECT udf.byte() AS r FROM s", "65"},
+		{"decodeUplink after a helper", "SELECT udf.codec() AS r FROM s", "2"},
 	} {
-		for rules, want := range map[windows.Rules]string{windows.Rules3: c.before, windows.Rules4: c.now} {
-			dir := put(t, map[string]string{"case.yaml": "query: " + c.query + `
+		dir := put(t, map[string]string{"case.yaml": "query: " + c.query + `
 functions:
   guid: "() => String(Math.random())"
   byte: "() => typeof atob === 'function' ? atob('QQ==').charCodeAt(0) : 0"
   codec: "function helper() { return 1 } function decodeUplink() { return 2 }"
   digit: "v => /([0-9])/.test(v) && Number(RegExp.$1)"
 inputs: [{v: a7}]
-expect: [{r: ` + want + "}]\n"})
-			list, err := Load(filepath.Join(dir, "case.yaml"))
-			if err != nil {
-				t.Fatal(err)
-			}
-			list[0].Definition.Rules = rules
-			if o := list[0].Run(Options{}); !o.Passed() {
-				t.Errorf("%s under the rules %d: %v %v", c.name, rules, o.Err, o.Differences)
-			}
+expect: [{r: ` + c.want + "}]\n"})
+		list, err := Load(filepath.Join(dir, "case.yaml"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if o := list[0].Run(Options{}); !o.Passed() {
+			t.Errorf("%s: %v %v", c.name, o.Err, o.Differences)
 		}
 	}
 }
 
-func TestAQueryFindsASpikeAfterAGlitchUnderTheNewerRules(t *testing.T) {
+func TestAQueryFindsASpikeAfterAGlitch(t *testing.T) {
 	var inputs []string
 	for i := range 100 {
 		inputs = append(inputs, fmt.Sprintf("{i: %d, v: %g}", i, 20+float64(i%5)/10+map[int]float64{40: 32767, 90: 40}[i]))
 	}
 	const query = "WITH scored AS (SELECT i, AnomalyDetection_SpikeAndDip(v, 95, 120, 'spikes') OVER (LIMIT DURATION(hour, 1)) AS a FROM s) " +
 		"SELECT i FROM scored WHERE a.IsAnomaly = 1"
-	for rules, want := range map[windows.Rules]string{windows.Rules3: "{i: 40}", windows.Rules4: "{i: 40}, {i: 90}"} {
-		dir := put(t, map[string]string{"case.yaml": fmt.Sprintf("query: %s\ninputs: [%s]\nexpect: [%s]\n", query, strings.Join(inputs, ", "), want)})
-		list, err := Load(filepath.Join(dir, "case.yaml"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		list[0].Definition.Rules = rules
-		if o := list[0].Run(Options{}); !o.Passed() {
-			t.Errorf("under the rules %d: %v %v", rules, o.Err, o.Differences)
-		}
+	const want = "{i: 40}, {i: 90}"
+	dir := put(t, map[string]string{"case.yaml": fmt.Sprintf("query: %s\ninputs: [%s]\nexpect: [%s]\n", query, strings.Join(inputs, ", "), want)})
+	list, err := Load(filepath.Join(dir, "case.yaml"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if o := list[0].Run(Options{}); !o.Passed() {
+		t.Errorf("%v %v", o.Err, o.Differences)
 	}
 }
 

@@ -4,11 +4,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/gemello/gemello/windows"
 )
 
-func TestTextBeatsNumbersOnlyUnderOlderRules(t *testing.T) {
+func TestNumbersBeatText(t *testing.T) {
 	queries := []string{
 		"WITH a AS (SELECT v, MAX(v) OVER (LIMIT DURATION(hour, 1)) AS m, TopOne(v) OVER (ORDER BY v DESC LIMIT DURATION(hour, 1)) AS t FROM s) SELECT m, t FROM a WHERE v = 21",
 	}
@@ -16,18 +14,15 @@ func TestTextBeatsNumbersOnlyUnderOlderRules(t *testing.T) {
 		queries = append(queries, "SELECT MAX(v) AS m, TopOne(v) OVER (ORDER BY v DESC) AS t FROM s TIMESTAMP BY ts GROUP BY "+window+" HAVING COUNT(*) = 3")
 	}
 	for _, query := range queries {
-		for rules, want := range map[windows.Rules]string{windows.Rules4: "unavailable", windows.Rules5: "95"} {
-			dir := put(t, map[string]string{"case.yaml": "query: " + query + `
+		dir := put(t, map[string]string{"case.yaml": "query: " + query + `
 inputs: [{v: 95, ts: "2026-01-01T00:00:01Z"}, {v: unavailable, ts: "2026-01-01T00:00:02Z"}, {v: 21, ts: "2026-01-01T00:00:03Z"}]
-expect: [{m: ` + want + ", t: " + want + "}]\n"})
-			list, err := Load(filepath.Join(dir, "case.yaml"))
-			if err != nil {
-				t.Fatal(err)
-			}
-			list[0].Definition.Rules = rules
-			if o := list[0].Run(Options{}); !o.Passed() {
-				t.Errorf("%s under the rules %d: %v %v", query, rules, o.Err, o.Differences)
-			}
+expect: [{m: 95, t: 95}]`})
+		list, err := Load(filepath.Join(dir, "case.yaml"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if o := list[0].Run(Options{}); !o.Passed() {
+			t.Errorf("%s: %v %v", query, o.Err, o.Differences)
 		}
 	}
 }
@@ -44,20 +39,17 @@ func TestACaseWarnsAboutItsQueryAndItsValues(t *testing.T) {
 	}
 }
 
-func TestArrayElementsAreSortedByValueOnlyUnderOlderRules(t *testing.T) {
-	for rules, want := range map[windows.Rules]string{windows.Rules4: "{f: 1, l: 1}", windows.Rules5: "{f: 3, l: 2}"} {
-		dir := put(t, map[string]string{"case.yaml": `query: >
+func TestArrayElementsKeepTheirOrder(t *testing.T) {
+	dir := put(t, map[string]string{"case.yaml": `query: >
   SELECT FIRST(e.ArrayValue) AS f, LASTVALUE(e.ArrayValue) AS l
   FROM s CROSS APPLY GetArrayElements(a) AS e GROUP BY TumblingWindow(day, 1)
 inputs: [{a: [3, 1, 2]}]
-expect: [` + want + "]\n"})
-		list, err := Load(filepath.Join(dir, "case.yaml"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		list[0].Definition.Rules = rules
-		if o := list[0].Run(Options{}); !o.Passed() {
-			t.Errorf("under the rules %d: %v %v", rules, o.Err, o.Differences)
-		}
+expect: [{f: 3, l: 2}]`})
+	list, err := Load(filepath.Join(dir, "case.yaml"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if o := list[0].Run(Options{}); !o.Passed() {
+		t.Errorf("%v %v", o.Err, o.Differences)
 	}
 }

@@ -72,7 +72,7 @@ func (r *folderRun) applyType(record *trial.Record, untimed bool, place string) 
 		return nil
 	}
 	bag := (&partition.Record{Headers: record.Headers}).Header(device.HeaderBag)
-	m := &driver.Message{Sender: sender, Bag: device.Bag(bag), Body: record.Payload, Arrival: record.Arrival, Marks: true}
+	m := &driver.Message{Sender: sender, Bag: device.Bag(bag), Body: record.Payload, Arrival: record.Arrival}
 	m.Twin, _ = twinpath.Values(&twin, t.Compiled.TwinPaths)
 	reader := driver.NewReader(t.Compiled)
 	readings, _, problems := reader.Read(nil, m, trial.Calls(r.engine))

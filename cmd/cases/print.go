@@ -63,9 +63,6 @@ func (o *Outcome) Print(w io.Writer) error {
 			o.putAside(&b, "rejected", o.Result.Refused)
 		}
 	}
-	if o.OlderRules != 0 {
-		fmt.Fprintf(&b, "  the test case passes under version %d of the SQL rules; if your hub keeps that version for this query or rule, add \"rules: %[1]d\" to the test case\n", o.OlderRules)
-	}
 	_, err := io.WriteString(w, printable.Lines(b.String()))
 	return err
 }

@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/sql/pipeline"
-	"github.com/gemello/gemello/windows"
 )
 
 // joinCase joins one record with the reference f, and expects some rows.
@@ -28,15 +27,11 @@ ring|"{""type"": ""Polygon"", ""coordinates"": [[8, 50], [9, 50], [9, 51]]}"
 none|
 meters|SRID=3857;POLYGON((8 50, 9 50, 9 51, 8 50))
 `
-	for rules, want := range map[windows.Rules][2]string{
-		windows.Rules4: {`{"zone":"z"} {"zone":"zm"} {"zone":"ring"}`, `row 5 (zone "meters") of the reference data f`},
-		windows.Rules3: {`[]`, "4 rows have no valid shape"},
-	} {
-		c := joinCase("ST_WITHIN(CreatePoint(d.lat, d.lon), f.shape) = 1", fences, want[0])
-		c.Definition.Rules = rules
-		if o := c.Run(Options{}); !o.Passed() || len(o.Warnings()) != 1 || !strings.Contains(o.Warnings()[0], want[1]) {
-			t.Errorf("rules %d: %v, %+v, %q", rules, o.Err, o.Differences, o.Warnings())
-		}
+	const warning = `row 5 (zone "meters") of the reference data f`
+
+	c := joinCase("ST_WITHIN(CreatePoint(d.lat, d.lon), f.shape) = 1", fences, `{"zone":"z"} {"zone":"zm"} {"zone":"ring"}`)
+	if o := c.Run(Options{}); !o.Passed() || len(o.Warnings()) != 1 || !strings.Contains(o.Warnings()[0], warning) {
+		t.Errorf("%v, %+v, %q", o.Err, o.Differences, o.Warnings())
 	}
 }
 

@@ -41,7 +41,7 @@ func (o *Outcome) runRule(ctx context.Context, lenient bool) ([]Expectation, err
 	if err != nil {
 		return nil, err
 	}
-	r, err := o.newRuleRun(replay.Options{Rule: rule, SQLRules: cmp.Or(c.Definition.Rules, windows.Rules(rule.PinnedRules))})
+	r, err := o.newRuleRun(replay.Options{Rule: rule})
 	if err != nil {
 		return nil, err
 	}
@@ -86,9 +86,7 @@ func (c *Case) prepareRule() (alarm.Rule, error) {
 	case len(c.Expect) > 1 || c.Expect[0].Output != "" && c.Expect[0].Output != alarm.DefaultEventsTopic:
 		return rule, fmt.Errorf("expect: a rule has only the output %s; list the events directly under expect", alarm.DefaultEventsTopic)
 	}
-	rules := c.Definition.Rules
 	c.Definition = pipeline.Default() // a rule reads JSON, whatever the flags say about queries
-	c.Definition.Rules = rules
 	return rule, nil
 }
 

@@ -26,10 +26,7 @@ type Outcome struct {
 	Differences []Difference
 	Result      *trial.Result // nil with Err
 	Updated     []string      // files that were written
-	// OlderRules is the newest earlier version of the SQL rules under which a failed case passes; 0: none.
-	OlderRules windows.Rules
 
-	ran     bool              // the query or rule has read all records
 	origins map[string]origin // by source
 }
 
@@ -51,14 +48,6 @@ func (c *Case) Run(opt Options) *Outcome { return c.RunContext(context.Backgroun
 
 // RunContext is Run, but the case ends with the error of ctx as soon as ctx ends.
 func (c *Case) RunContext(ctx context.Context, opt Options) *Outcome {
-	o := c.runOnce(ctx, opt)
-	if !o.Passed() {
-		o.OlderRules = o.findOlderRules(ctx, opt)
-	}
-	return o
-}
-
-func (c *Case) runOnce(ctx context.Context, opt Options) *Outcome {
 	o := &Outcome{Case: c, Line: max(c.line, 1), origins: map[string]origin{}}
 	lenient := opt.AllowRefused || c.Refused != nil
 	run := o.runQuery
@@ -68,7 +57,6 @@ func (c *Case) runOnce(ctx context.Context, opt Options) *Outcome {
 		run = o.runFolder
 	}
 	expect, err := run(ctx, lenient)
-	o.ran = err == nil
 	if err == nil && !lenient {
 		err = o.checkRead(opt.Update)
 	}

@@ -81,7 +81,7 @@ func settings() []string {
 	return names
 }
 
-var caseKeys = []string{"name", "query", "inputs", "schemas", "twins", "state", "expect", "expect_state", "ordered", "ignore", "partitions", "arrival_by", "device", "properties", "refused", "bad_input", "rules", "rule", "from", "until", "cases"}
+var caseKeys = []string{"name", "query", "inputs", "schemas", "twins", "state", "expect", "expect_state", "ordered", "ignore", "partitions", "arrival_by", "device", "properties", "refused", "bad_input", "rule", "from", "until", "cases"}
 
 // read adds the cases of a mapping to the list. They begin as a copy of base.
 func (r *reader) read(n *yaml.Node, base *Case, depth int) error {
@@ -98,8 +98,6 @@ func (r *reader) read(n *yaml.Node, base *Case, depth int) error {
 		switch key {
 		case "rule":
 			err = r.rule(c, v)
-		case "rules":
-			c.Definition.Rules, err = r.sqlRules(key, v)
 		case "from":
 			c.From, err = r.time(key, v)
 		case "until":

@@ -3,6 +3,7 @@ package folder
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"net/http"
 	"net/url"
@@ -85,7 +86,7 @@ func (c *Call) Send(ctx context.Context, method, path string, query url.Values, 
 	}
 	var response resourceapi.Effects
 	if json.Unmarshal(raw, &response) != nil || len(response.Effects) == 0 {
-		return errOldHub
+		return fmt.Errorf("the response to %s %s names no effect; check that the address is that of a hub", method, path)
 	}
 	c.Effect = *response.Effects[0]
 	if out == nil {

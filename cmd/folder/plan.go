@@ -3,7 +3,6 @@ package folder
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"net/http"
@@ -15,8 +14,6 @@ import (
 	"github.com/gemello/gemello/cmd/hubtext"
 	"github.com/gemello/gemello/device/resource"
 )
-
-var errOldHub = errors.New("the hub's version does not support folders; upgrade all nodes of the hub")
 
 // Plan is the steps that make a hub match a folder.
 //
@@ -50,9 +47,6 @@ type Step struct {
 func listResources(ctx context.Context, c *client.Client) (*resourceapi.List, error) {
 	var list resourceapi.List
 	err := c.Call(ctx, http.MethodGet, "/resources", nil, nil, nil, &list)
-	if client.StatusOf(err) == http.StatusNotFound {
-		return nil, errOldHub
-	}
 	return &list, err
 }
 

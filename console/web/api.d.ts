@@ -367,8 +367,6 @@ export interface components {
         AlarmRule: {
             /** @description The name of the rule. When you apply a rule, it must be absent or equal to the name in the path. */
             name?: string;
-            /** @description The version of the SQL rules for the expressions, as in `sql_rules` of an exported rule. Only requests have this member. */
-            pinnedSqlRules?: number;
             /** @description SQL condition that raises the alarm. */
             when?: string;
             /** @description SQL condition that clears the alarm (default: `when` is false). */
@@ -2890,8 +2888,6 @@ export interface components {
             key?: string;
             /** @enum {unknown} */
             arrival?: "record" | "read";
-            /** @description The version of the SQL rules. By default, an unchanged query keeps its version, and any other query gets the newest. */
-            sqlRules?: number;
             /** @description The maximum number of partitions that merge the groups and joins that span partitions, up to 1024. By default, a new pipeline gets 8, and an existing pipeline keeps its number. */
             shufflePartitions?: number;
             /**
@@ -3047,10 +3043,6 @@ export interface components {
                 /** @description True while the previous query is still running. */
                 pending: boolean;
             };
-            /** @description Version of the SQL rules that the pipeline follows. */
-            rules?: number;
-            /** @description What the newest SQL rules would change in the rows of the pipeline. */
-            newerRules?: string[];
             /** @description True if the pipeline was started in the past. */
             backfilled?: boolean;
             cause?: string;
@@ -3563,8 +3555,6 @@ export interface components {
                 types?: {
                     [key: string]: string;
                 };
-                /** @description In a request only. The command line sets it if earlier releases read the same file with other types, so that a pipeline with earlier SQL rules keeps its data. */
-                formerDigest?: string;
                 /** @description A compacted topic whose newest record of each key is a row. */
                 topic?: string;
                 /** @description The URL of the schema registry for the topic's records. The default is the pipeline's registry. */
@@ -4827,8 +4817,6 @@ export interface components {
             priority?: number;
             fields?: components["schemas"]["TypeField"][];
             drivers?: components["schemas"]["TypeDriver"][];
-            /** @description In a request only: the version of the SQL rules. By default, a new or changed type gets the newest. */
-            sqlRules?: number;
             /** @description In a request only: the content of a type's file, in place of the other members. */
             yaml?: string;
         };

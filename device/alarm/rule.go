@@ -37,10 +37,6 @@ type Rule struct {
 	Remind      string   `json:"remind,omitempty" yaml:"remind" usage:"repeat the notification at this interval until somebody acknowledges the alarm, such as 1h"`
 	Escalate    string   `json:"escalate,omitempty" yaml:"escalate" usage:"notify another alarm sink if nobody has acknowledged the alarm in time, such as 30m=manager"`
 	Description string   `json:"description,omitempty" yaml:"description" usage:"what the alarm means and what to do about it, for notifications and the console"`
-
-	// PinnedRules, if not 0, chooses [Stored.SQLRules], so that an exported rule means the same on another hub.
-	// It is 0 in a stored rule.
-	PinnedRules int `json:"pinnedSqlRules,omitempty" yaml:"sql_rules" print:"nonzero"`
 }
 
 // DeviceKey is the key of a rule that has one alarm for each device.
@@ -93,28 +89,6 @@ func (r *Rule) Sinks() []string {
 	return append(slices.Clip(r.Notify), r.EscalationSink())
 }
 
-// NewOption returns the flag of an option that the first release with alarms does not know, or "" if the
-// rule has no such option. A node of that release would run the rule without the option.
-func (r *Rule) NewOption() string {
-	for _, o := range [][2]string{{"remember", r.Remember}, {"clear-for", r.ClearFor}, {"clear-after", r.ClearAfter}, {"remind", r.Remind}, {"escalate", r.Escalate}} {
-		if o[1] != "" {
-			return o[0]
-		}
-	}
-	return ""
-}
-
-// NewestOption is like NewOption for the options that the release 2f48efd7 does not know.
-func (r *Rule) NewestOption() string {
-	switch {
-	case r.NoData != "":
-		return "no-data"
-	case r.Remember == Forever:
-		return "remember " + Forever
-	}
-	return ""
-}
-
 // Spans holds the parsed durations of a rule.
 type Spans struct{ For, Silent, NoData, OutOfOrder, Remember, ClearFor, ClearAfter, Remind, Escalate time.Duration }
 
@@ -144,8 +118,8 @@ type Stored struct {
 	Applied time.Time `json:"applied"`
 	// Start has, for each partition of the rule's source, the first offset that this version reads.
 	Start []int64 `json:"start,omitempty"`
-	// SQLRules is the version of the SQL semantics (windows.Rules) with which the rule was applied, so
-	// that an upgrade does not change the meaning of its conditions.
+	// SQLRules has no effect in this release. It is part of the rule's ETag, and release 0.7 needs it in
+	// order to give the rule the present meaning.
 	SQLRules uint32 `json:"sqlRules"`
 	// MutedUntil, if not zero, mutes the rule when this version takes effect, so that the mute covers
 	// the version's first alarms. Later changes of the mute are not stored here.

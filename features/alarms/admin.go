@@ -1,6 +1,7 @@
 package alarms
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/api/topicapi"
@@ -24,7 +24,6 @@ import (
 	"github.com/gemello/gemello/features/alarms/rules"
 	"github.com/gemello/gemello/features/alarms/tryout"
 	"github.com/gemello/gemello/hub"
-	"github.com/gemello/gemello/hub/claims"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks/rows"
 	"github.com/gemello/gemello/sql/pipeline"
@@ -69,8 +68,6 @@ func newRegistry(p *hub.Parts, needs Needs) *rules.Registry {
 			}
 			return p.Actors.Catalog.StartTwinsFor(ctx, rule)
 		},
-		Upgraded:      func(what string) error { return p.Actors.CheckLevel(claims.AlarmLifeLevel, what) },
-		UpgradedFully: func(what string) error { return p.Actors.CheckLevel(actors.LevelSnapshots, what) },
 		Advise: func(ctx context.Context, rule alarm.Rule) []string {
 			return slices.Concat(advise(ctx, p, needs, rule), adviseOnRepairs(p, rule.Topic), adviseOnLatest(ctx, p, rule), adviseOnMemory(ctx, p, rule, registry.List()))
 		},
@@ -92,14 +89,14 @@ func adviseOnRepairs(p *hub.Parts, topic string) []string {
 func adviseOnLatest(ctx context.Context, p *hub.Parts, rule alarm.Rule) []string {
 	const most, timeout = 5000, 2 * time.Second
 	period, _ := p.Actors.SharedSettings().LatestPeriod() // an unreadable setting counts as off
-	warnings := conditions.StartWarnings(rule, !period.On() || p.Actors.CheckLevel(actors.LevelSnapshots, "") != nil)
+	warnings := conditions.StartWarnings(rule, !period.On())
 	if rule.NoData == "" || rule.Devices != "" || !rule.WatchesDevices() {
 		return warnings
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	var rows []latest.Row
-	for page, err := range tryout.Latest(latestOf(p)).Pages(ctx, p.Actors.Partitions()) {
+	for page, err := range tryout.Latest(p.Actors.Registry.ListLatest).Pages(ctx, p.Actors.Partitions()) {
 		if rows = append(rows, page...); err != nil || len(rows) >= most {
 			break // a warning is not worth failing the request
 		}
@@ -113,7 +110,8 @@ func adviseOnLatest(ctx context.Context, p *hub.Parts, rule alarm.Rule) []string
 
 // adviseOnMemory warns if the last values or the reminders of all devices would not fit into memory.
 func adviseOnMemory(ctx context.Context, p *hub.Parts, rule alarm.Rule, others []alarm.Stored) []string {
-	if rule.NewOption() == "" && rule.NoData == "" {
+	needsMemory := cmp.Or(rule.Remember, rule.NoData, rule.ClearFor, rule.ClearAfter, rule.Remind, rule.Escalate) != ""
+	if !needsMemory {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
@@ -167,7 +165,7 @@ func someDevices(ctx context.Context, devices tryout.Devices) iter.Seq[*device.D
 // the other devices as not selected.
 func selector(ctx context.Context, p *hub.Parts, rule alarm.Rule) func(deviceID string) bool {
 	const most = 20
-	compiled, err := conditions.Compile(rule, 0)
+	compiled, err := conditions.Compile(rule)
 	selected := map[string]bool{}
 
 	return func(id string) bool {
@@ -195,7 +193,7 @@ func addAdmin(p *hub.Parts, needs Needs, e *engine.Engine, registry *rules.Regis
 			WhySkipped: func(topic string) []string { return adviseOnRepairs(p, topic) },
 			Describe:   hub.Describer{Actors: p.Actors, Units: needs.Units}.Describe,
 			Groups:     p.Groups, InGroup: func(g *group.Group) alarmapi.View { return e.In(g) },
-		}), tryout.Routes(tryout.Options{Past: p.Past, Devices: p.Actors.Registry, Latest: latestOf(p), GatewayOf: gatewayOf(p), Endless: a.Endless})...)
+		}), tryout.Routes(tryout.Options{Past: p.Past, Devices: p.Actors.Registry, Latest: p.Actors.Registry.ListLatest, GatewayOf: gatewayOf(p), Endless: a.Endless})...)
 	}
 	hooks.TopicReaders = func(_ context.Context, topic string) (readers []topicapi.Reader) {
 		for _, r := range registry.List() {

@@ -21,8 +21,8 @@ const configureRetry = 5 * time.Second
 // configuredRules applies the alarms section of the node's configuration. Other rules stay.
 //
 // A wrong rule stops the start. If the hub is not ready for rules, the node starts without them and
-// keeps trying, because both remedies need running nodes: finishing a rolling upgrade, and choosing
-// another name for the topic of alarm events.
+// keeps trying, because the remedy needs a running node: choosing another name for the topic of
+// alarm events.
 type configuredRules struct {
 	*hub.Parts
 	registry  *rules.Registry

@@ -10,13 +10,11 @@ import (
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
-	"github.com/gemello/gemello/device/latest"
 	"github.com/gemello/gemello/features/alarms/conditions"
 	"github.com/gemello/gemello/features/alarms/engine"
 	"github.com/gemello/gemello/features/alarms/rules"
 	"github.com/gemello/gemello/features/alarms/tracker"
 	"github.com/gemello/gemello/hub"
-	"github.com/gemello/gemello/hub/claims"
 	"github.com/gemello/gemello/hub/groups"
 	"github.com/gemello/gemello/persistence/backupfile"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -35,8 +33,7 @@ type Needs struct {
 // Feature returns the feature that runs alarm rules. If adapt is not nil, it changes the options of the
 // engine, for a fault test.
 func Feature(exports *Exports, needs Needs, adapt func(*engine.Options)) hub.Feature {
-	gate := actors.Gate{Level: claims.AlarmLifeLevel, What: "remembered values, reminders and the manual clearing of alarms"}
-	return hub.Feature{Name: "alarms", Gates: []actors.Gate{gate}, Topics: topics, Open: func(p *hub.Parts) (*hub.Hooks, error) {
+	return hub.Feature{Name: "alarms", Topics: topics, Open: func(p *hub.Parts) (*hub.Hooks, error) {
 		registry := newRegistry(p, needs)
 		var role *lead.Role
 		o := engineOptions(p, registry, func() bool { return role != nil && role.Leads() })
@@ -96,23 +93,13 @@ func engineOptions(p *hub.Parts, registry *rules.Registry, leads func() bool) en
 		Disabled: func(ctx context.Context, ids []string) (map[string]tracker.Enablement, error) {
 			return findDisabled(ctx, p, ids)
 		},
-		GatewayOf: gatewayOf(p), Latest: latestOf(p), Logger: p.Logger, Registerer: p.Registerer,
+		GatewayOf: gatewayOf(p), Latest: p.Actors.Registry.ListLatest, Logger: p.Logger, Registerer: p.Registerer,
 	}
 	if p.OtherNodes != nil || p.Log.Remote() { // another process may own the partition
 		o.Owns = leads
 		o.AskOwner = p.Actors.AskPartitionZero
 	}
 	return o
-}
-
-// latestOf implements [engine.Options.Latest].
-func latestOf(p *hub.Parts) func(context.Context, int32, device.Ref) ([]latest.Row, error) {
-	return func(ctx context.Context, partition int32, after device.Ref) ([]latest.Row, error) {
-		if err := p.Actors.CheckLevel(actors.LevelSnapshots, "lists of latest values"); err != nil {
-			return nil, err
-		}
-		return p.Actors.Registry.ListLatest(ctx, partition, after)
-	}
 }
 
 // findDisabled implements [engine.Options.Disabled].

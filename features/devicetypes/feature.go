@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
@@ -24,16 +23,10 @@ import (
 	"github.com/gemello/gemello/sql/pipeline"
 )
 
-// The gate keeps readings out of the log while a node would replay their records without them.
-const (
-	level = actors.BaseLevel + 1
-	what  = "device types"
-)
-
 // Feature returns the feature. It must be opened after the feature that sets [hub.Hooks.Past].
 func Feature(exports *Exports) hub.Feature {
 	return hub.Feature{
-		Name: what, Gates: []actors.Gate{{Level: level, What: what}},
+		Name: "device types",
 		Open: func(p *hub.Parts) (*hub.Hooks, error) { return open(p, exports) },
 	}
 }
@@ -47,24 +40,16 @@ func open(p *hub.Parts, exports *Exports) (*hub.Hooks, error) {
 	in := intake.New(intake.Options{
 		Types: types.Current, Twins: p.Actors.Registry, Values: p.Actors.Registry, Run: engine.Run, Now: p.Log.Now, Sleep: pause.For,
 		CacheBytes: max(p.Memory.Shares.Total/16, 8<<20), Registerer: p.Registerer,
-		Upgraded:   func() bool { return shared.Has(settings.SnapshotsReady) },
-		NamesTypes: func() bool { return shared.Has(settings.CorrectionsReady) },
 	})
 	p.Actors.SetDrivers(in)
 	r := reports{p.Actors, types, in}
 	rereads := reread.New(reread.Options{
 		Settings: shared, Catalog: types, Fleet: p.Actors.Registry, Past: p.Past, Rewriter: p.Rewriter, Functions: engine, Sleep: pause.For,
 		Registerer: p.Registerer,
-		NamesTypes: func() bool { return shared.Has(settings.CorrectionsReady) },
-		Ready:      func() error { return p.Actors.CheckLevel(actors.LevelSnapshots, "rereads of stored messages") },
 	})
 	p.Rewriter.Attach(rereads.Lead, rereads.Overlay)
 	options := typeapi.Options{
 		Catalog: types, Engine: engine, Fleet: p.Actors, Groups: p.Groups, Past: p.Past, Pools: p.Pools, Reports: r.collect, Clock: r.clock, Rereads: rereads,
-		Ready: func() error { return p.Actors.CheckLevel(level, what) },
-		Upgraded: func() error {
-			return p.Actors.CheckLevel(actors.LevelSnapshots, "wanted values and the settings stale_after, write, envelope, each, pairs, max_age and schema")
-		},
 		Readers: func() ([]pipeline.Definition, []alarm.Stored) { return readers(shared) },
 		HasSensorRules: func() bool {
 			rules, _ := shared.WithPrefix(settings.SensorRule)

@@ -52,10 +52,7 @@ func (r reports) calls() nodecall.Router {
 func (r reports) collect(ctx context.Context, e *catalog.Entry) (all []intake.Report, missing []string) {
 	all, missing, _ = reportCall.AskAll(ctx, r.node, request{Type: e.Name, ETag: e.ETag}) // an unreadable answer adds nothing
 	all = append(all, r.in.Report(e))
-
-	if r.node.CheckLevel(actors.LevelSnapshots, what) == nil { // older nodes do not know the request
-		addTooOld(all, r.node.Registry.TooOld(ctx), e.Updated)
-	}
+	addTooOld(all, r.node.Registry.TooOld(ctx), e.Updated)
 	return all, missing
 }
 

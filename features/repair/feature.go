@@ -99,7 +99,7 @@ func Feature(exports *Exports, needs Needs, adapt func(*leader.Options)) hub.Fea
 	}}
 }
 
-// topics declares the topic for backups. The pipelines claim it, once all nodes have version 6 of the SQL rules.
+// topics declares the topic for backups. The pipelines claim it.
 func topics(hubName string) []backup.OwnedTopic {
 	return []backup.OwnedTopic{{
 		TopicSpec: eventlog.RepairsTopic(hubName), Owner: "the repairs", Backup: backupfile.KindTopic,

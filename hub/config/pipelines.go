@@ -10,7 +10,6 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/sql/pipeline"
-	"github.com/gemello/gemello/windows"
 )
 
 // ValidatePipelines checks all but the queries, which a node compiles.
@@ -36,13 +35,6 @@ func PipelineError(e *pipeline.Error) *Error {
 func (c *Config) validateQueries() error {
 	for i := range c.Pipelines {
 		queries, err := pipelines.Compile(&c.Pipelines[i], true)
-		// The hub may have stored the pipeline under older rules. If not, the start refuses it.
-		stored := c.Pipelines[i]
-		for stored.Rules = windows.NewestRules - 1; err != nil && stored.Rules >= windows.Rules3; stored.Rules-- {
-			if older, olderErr := pipelines.Compile(&stored, true); olderErr == nil {
-				queries, err = older, nil
-			}
-		}
 		if err == nil {
 			err = cmp.Or(pipelines.CheckTopicNames(&c.Pipelines[i], queries), pipelines.CheckRepair(&c.Pipelines[i], queries, nil))
 		}

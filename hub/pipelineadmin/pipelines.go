@@ -85,7 +85,7 @@ func (p Pipelines) Apply(ctx context.Context, defs []pipeline.Definition, o pipe
 		return nil, err
 	}
 	imported, importWarnings := p.imported(ctx, o)
-	how := change.How{FromStart: o.FromStart, From: o.From, Restart: o.Restart, NewRules: o.NewRules, Imported: imported}
+	how := change.How{FromStart: o.FromStart, From: o.From, Restart: o.Restart, Imported: imported}
 	applied, err := p.Node.ApplyAs(ctx, a, how, defs...)
 	for i := range applied {
 		s := &applied[i]
@@ -96,15 +96,6 @@ func (p Pipelines) Apply(ctx context.Context, defs []pipeline.Definition, o pipe
 		p.repairBackfill(ctx, s, o.From, a)
 	}
 	return p.answer(ctx, applied, err)
-}
-
-func (p Pipelines) Upgrade(ctx context.Context, name string, restart bool, a device.Audit) (pipelineapi.Pipeline, error) {
-	applied, err := p.Node.UpgradePipeline(ctx, name, restart, a)
-	list, err := p.answer(ctx, applied, err)
-	if len(list) == 0 {
-		return pipelineapi.Pipeline{}, err
-	}
-	return list[0], nil
 }
 
 // answer converts the result of an apply. Except in a dry run, it returns at least one pipeline, or an error.
@@ -270,8 +261,6 @@ func apiPipeline(s *streams.Status) pipelineapi.Pipeline {
 func withoutRemarks(s *streams.Status) pipelineapi.Pipeline {
 	d := s.Definition.EnsureDefaults()
 	p := pipelineapi.Pipeline{PipelineSpec: pipelineapi.SpecOf(&d), Into: s.Into, State: s.State, Cause: s.Cause, SnapshotBytes: s.SnapshotBytes}
-	p.Rules, p.NewerRules = int(d.Rules), s.NewerRules
-	p.SQLRules = 0 // a client that edits the query and sends the rest back gets the newest rules
 	if p.Backfilled = s.Backfilled; s.State == streams.StateCatchingUp {
 		p.CatchUp = &pipelineapi.PipelineCatchUp{Done: s.CatchUp.Done, Left: s.CatchUp.Left, Percent: s.CatchUp.Percent()}
 	}

@@ -66,14 +66,6 @@ func (t *Compiled) ResultTopics() (topics []string) {
 	return topics
 }
 
-// NewerRules lists what the newest rules would change in the rows of the pipeline.
-func (t *Compiled) NewerRules() []string {
-	if len(t.Plan) == 0 {
-		return nil
-	}
-	return t.Plan[0].NewerRules
-}
-
 // Compile returns the plans and topics of a pipeline, or why its definition is wrong.
 func (cat *Catalog) Compile(d *pipelines.Definition) (Compiled, error) {
 	if d.References != "" || d.Run != 0 {

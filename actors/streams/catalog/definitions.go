@@ -6,14 +6,13 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/windows"
 )
 
 // ErrNoPipeline means that no pipeline has the given name.
 var ErrNoPipeline = fmt.Errorf("%w: the pipeline does not exist", device.ErrNoObject)
 
 // Stored returns the stored definition of a pipeline. For a new pipeline it returns the zero
-// definition, which has no version of the rules and uses the first shuffle topic.
+// definition, which uses the first shuffle topic.
 func (cat *Catalog) Stored(name string) (stored pipelines.Definition) {
 	if cat.Settings.ParsePipeline(cat.Settings.Get(settings.Pipeline+name), &stored) != nil {
 		return pipelines.Definition{}
@@ -42,34 +41,6 @@ func (cat *Catalog) AsRunning(d pipelines.Definition) *pipelines.Definition {
 	d.Regroup = run.Regroups
 	d.RegroupOver = run.RegroupsOver
 	return &d
-}
-
-// OlderRules returns the version of the stored pipeline, if that pipeline has the query of d and a
-// version below limit. It returns 0 otherwise. Spacing and comments do not count, because files, flags
-// and the console give one query with different line breaks.
-func OlderRules(d, stored pipelines.Definition, limit windows.Rules) windows.Rules {
-	switch {
-	case stored.Rules == 0 || stored.Rules >= limit:
-		// There is no older version to keep.
-		return 0
-
-	case d.Repair != 0 && stored.Rules < windows.Rules6:
-		// The setting repair does not work under the stored version.
-		return 0
-	}
-
-	reworded := stored
-	reworded.Query = d.Query
-	if reworded == stored || pipelines.SameQueries(&stored, &reworded) {
-		return stored.Rules
-	}
-	return 0
-}
-
-// UpgradeError refuses a feature that some node of the hub does not have yet. The error wraps
-// pipelines.ErrDefinition.
-func UpgradeError(pipeline, feature string) error {
-	return fmt.Errorf("pipeline %q: %s cannot be used until all nodes are upgraded; finish the upgrade, then try again: %w", pipeline, feature, pipelines.ErrDefinition)
 }
 
 // PipelineAudit describes an action on a pipeline for the audit log.

@@ -10,7 +10,6 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/windows"
 )
 
 // ErrNoSource is wrapped by the error of a pipeline that waits for a source topic to be created.
@@ -69,7 +68,7 @@ func (cat *Catalog) circleTopics(defs []pipelines.Definition, list []Prepared, w
 	for _, i := range waiting {
 		written := cat.Settings.Written(settings.Pipeline + defs[i].Name)
 		for _, q := range list[i].Topics {
-			if defs[i].Rules.OrNewest() >= windows.Rules5 && cat.mayCreate(q.Into, written, apply) {
+			if cat.mayCreate(q.Into, written, apply) {
 				needs[q.Into] = list[i].lacks
 			}
 		}

@@ -66,7 +66,7 @@ func (cat *Catalog) ReadReferenceTopic(ctx context.Context, d *pipelines.Definit
 		return "", err
 	}
 
-	rows, err := cat.Tables.ReadTopic(ctx, r.Topic, d.RegistryOf(r), d.Rules)
+	rows, err := cat.Tables.ReadTopic(ctx, r.Topic, d.RegistryOf(r))
 	switch {
 	case errors.Is(err, pipeline.ErrReferenceSize), errors.Is(err, eventlog.ErrNoTopic), errors.Is(err, references.ErrSchema):
 		return "", fmt.Errorf("pipeline %q: the reference %s: %w: %w", d.Name, r.Name, err, pipelines.ErrDefinition)

@@ -79,11 +79,6 @@ func (cat *Catalog) checkRepair(d *pipelines.Definition, queries []*sql.Query) e
 		return nil
 	}
 
-	// With this setting, a definition gets older rules only while the hub has no newer ones: see OlderRules.
-	if d.Rules.OrNewest() < windows.Rules6 {
-		return UpgradeError(d.Name, "the setting repair")
-	}
-
 	// Only a new setting or query is checked against the enrichments. An enrichment that was added later
 	// must not stop a node that applies its configuration.
 	var enrichments []string

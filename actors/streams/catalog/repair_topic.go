@@ -13,7 +13,6 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/windows"
 )
 
 // UsesRepairs reports whether the hub has claimed the topic of repairs. It reads only the node's settings.
@@ -38,14 +37,6 @@ func (cat *Catalog) EnsureRepairsTopic(ctx context.Context) error {
 func (cat *Catalog) claimRepairsTopic(ctx context.Context) error {
 	if cat.UsesRepairs() {
 		return nil
-	}
-
-	version, err := cat.Settings.Rules()
-	if err != nil {
-		return err
-	}
-	if windows.Rules(version) < windows.Rules6 {
-		return fmt.Errorf("repairs cannot be used until all nodes are upgraded; finish the upgrade, then try again%.0w", device.ErrUnavailable)
 	}
 
 	topic := eventlog.RepairsTopic(cat.Hub).Name

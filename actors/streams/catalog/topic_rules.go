@@ -121,20 +121,21 @@ func (cat *Catalog) RefuseRegistry(d *pipelines.Definition, queries []*sql.Query
 }
 
 // CheckConfigured returns why a node would not start with a pipeline in its configuration. A stored hub may
-// have the same pipeline from an earlier release, whose rules and topic names stay allowed.
+// have the same pipeline from an earlier release, whose topic names stay allowed.
 func CheckConfigured(hub string, d pipelines.Definition, stored bool) error {
-	queries, invalid := pipelines.Compile(&d, true)
-	if invalid == nil {
-		if err := checkWithoutNode(hub, &d, queries); err != nil {
-			return err
-		}
+	queries, err := pipelines.Compile(&d, true)
+	if err != nil {
+		return err
+	}
+	if err := checkWithoutNode(hub, &d, queries); err != nil {
+		return err
 	}
 
 	if stored {
-		// The definition may compile under the stored rules, and its outputs may not be new.
+		// The outputs may not be new.
 		return nil
 	}
-	return cmp.Or(invalid, pipelines.RefuseTopics(&d, queries, reservedOutput))
+	return pipelines.RefuseTopics(&d, queries, reservedOutput)
 }
 
 // checkWithoutNode makes the checks of a compiled definition that need neither the settings nor the log.

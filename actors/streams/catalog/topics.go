@@ -54,10 +54,6 @@ func WidthOf(info eventlog.TopicInfo) settings.Width {
 // several. An apply may repeat such a definition, as a configuration file does at each start.
 func (cat *Catalog) runsUnmerged(d *pipelines.Definition, topic string, info eventlog.TopicInfo, apply bool) bool {
 	switch {
-	case !cat.Settings.Has(settings.SnapshotsReady):
-		// The hub may have nodes of an earlier release.
-		return false
-
 	case cat.Settings.Course(d.Name).Widths[topic].TopicID != WidthOf(info).TopicID:
 		// The course has no width for this topic, so the pipeline is not known to have run before it grew.
 		return false

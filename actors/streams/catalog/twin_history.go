@@ -77,10 +77,9 @@ func (cat *Catalog) TwinPaths() (paths [][]string) {
 	return paths
 }
 
-// Enriches reports whether queries see message enrichments. A node with the previous build could not
-// read the checkpoints of cores that do.
+// Enriches reports whether queries see message enrichments.
 func (cat *Catalog) Enriches() bool {
-	return len(cat.Enrichments()) > 0 && cat.Settings.Has(settings.GraphsReady)
+	return len(cat.Enrichments()) > 0
 }
 
 // StartTwinHistory starts the history if pipelines that are about to be stored need it. The caller

@@ -13,7 +13,6 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/sql/pipeline"
-	"github.com/gemello/gemello/windows"
 )
 
 // ApplyPipelines creates or changes pipelines, all or none. The error is a *syntax.Error or
@@ -26,15 +25,7 @@ func (ed *Editor) ApplyPipelines(ctx context.Context, a device.Audit, defs ...pi
 // StorePipelines is ApplyPipelines with a say in where the pipelines start. It refuses an edit that
 // cannot be made without a gap, where ApplyPipelines restarts the query.
 func (ed *Editor) StorePipelines(ctx context.Context, a device.Audit, how How, defs ...pipelines.Definition) error {
-	// The transaction decides the versions again, so it needs those that were asked for.
-	how.rules = map[string]windows.Rules{}
-	for i := range defs {
-		how.rules[defs[i].Name] = defs[i].Rules
-	}
-	defs, err := ed.withRules(defs, how)
-	if err != nil {
-		return err
-	}
+	defs = ed.allCompleted(defs)
 
 	// A configuration file gets no answer, so its problems go to the node's log.
 	if how.lenient && a.Actor == ConfigurationActor {
@@ -61,12 +52,30 @@ func (ed *Editor) StorePipelines(ctx context.Context, a device.Audit, how How, d
 	return ed.keepPipelines(ctx, a, how, defs)
 }
 
+// completed returns a definition with its defaults, its stored actors and shuffle topic, and the shuffle
+// partitions that it gets if it is applied now.
+func (ed *Editor) completed(d pipelines.Definition) pipelines.Definition {
+	stored := ed.catalog.Stored(d.Name)
+	d.Actors = stored.Actors
+	d.Shuffle = stored.Shuffle
+	d.ShufflePartitions = shufflePartitionsFor(&d, &stored)
+	return d.EnsureDefaults()
+}
+
+// allCompleted is [Editor.completed] for several definitions. It does not change defs.
+func (ed *Editor) allCompleted(defs []pipelines.Definition) (list []pipelines.Definition) {
+	for _, d := range defs {
+		list = append(list, ed.completed(d))
+	}
+	return list
+}
+
 // checkDefinitions returns the plans and warnings of definitions, or the first refusal. It creates no topic.
 func (ed *Editor) checkDefinitions(ctx context.Context, defs []pipelines.Definition) ([]catalog.Prepared, error) {
 	all := make([]int, len(defs))
 	for i := range defs {
 		all[i] = i
-		if err := cmp.Or(ed.checkUpgrade(&defs[i]), ed.checkRegistries(ctx, &defs[i])); err != nil {
+		if err := ed.checkRegistries(ctx, &defs[i]); err != nil {
 			return nil, err
 		}
 	}
@@ -106,15 +115,13 @@ func (ed *Editor) ApplyAs(ctx context.Context, a device.Audit, how How, defs ...
 	if err := ed.StorePipelines(ctx, a, how, defs...); err != nil || resource.RequestOf(ctx).DryRun {
 		return nil, err
 	}
-	if defs, err = ed.asStored(defs, how); err != nil {
-		return nil, err
-	}
 
+	defs = ed.asStored(defs)
 	unconfirmed := ed.awaitApplied(ctx, defs)
 	return ed.reportApplied(ctx, how, before, defs, unconfirmed), nil
 }
 
-// checkRequest checks the preconditions of a client's request, and the formats of its definitions.
+// checkRequest checks the preconditions of a client's request.
 func (ed *Editor) checkRequest(ctx context.Context, defs []pipelines.Definition) error {
 	// The client may have its ETag from another node.
 	if err := ed.Settings.CatchUpShared(ctx); err != nil {
@@ -124,7 +131,7 @@ func (ed *Editor) checkRequest(ctx context.Context, defs []pipelines.Definition)
 	for i := range defs {
 		d := &defs[i]
 		stored := ed.Settings.Get(settings.Pipeline + d.Name)
-		if err := cmp.Or(collection(ed).Check(ctx, d.Name, stored), ed.checkFormat(d)); err != nil {
+		if err := collection(ed).Check(ctx, d.Name, stored); err != nil {
 			return err
 		}
 	}
@@ -151,17 +158,13 @@ func (ed *Editor) currentRuns() ([]pipelines.Definition, error) {
 }
 
 // asStored returns definitions in the form in which StorePipelines has just stored them.
-func (ed *Editor) asStored(defs []pipelines.Definition, how How) ([]pipelines.Definition, error) {
-	defs, err := ed.withRules(defs, how)
-	if err != nil {
-		return nil, err
-	}
-
+func (ed *Editor) asStored(defs []pipelines.Definition) []pipelines.Definition {
+	defs = ed.allCompleted(defs)
 	ed.correctKeys(defs)
 	for i := range defs {
 		defs[i] = catalog.WithoutRows(defs[i])
 	}
-	return defs, nil
+	return defs
 }
 
 // reportApplied describes the pipelines that an apply has stored. before has all pipelines from before the apply.
@@ -216,11 +219,7 @@ func firstRefusal(list []catalog.Prepared) error {
 // KeepPipelines stores pipelines in the settings without a check. A pipeline that can't run
 // is listed with the cause.
 func (ed *Editor) KeepPipelines(ctx context.Context, a device.Audit, defs ...pipelines.Definition) error {
-	defs, err := ed.withRules(defs, How{})
-	if err != nil {
-		return err
-	}
-	return ed.keepPipelines(ctx, a, How{lenient: true}, defs)
+	return ed.keepPipelines(ctx, a, How{lenient: true}, ed.allCompleted(defs))
 }
 
 // ConfigurationActor is the actor of the changes that a node makes from its configuration.

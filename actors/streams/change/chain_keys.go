@@ -5,7 +5,6 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/sql"
-	"github.com/gemello/gemello/windows"
 )
 
 // correctKeys sets the key of a reader to none if its writer spreads the rows of one key over the
@@ -15,9 +14,6 @@ func (ed *Editor) correctKeys(defs []pipelines.Definition) {
 	var writers map[string]*sql.Query // found on demand, because that compiles all pipelines
 	for i := range defs {
 		d := &defs[i]
-		if d.Rules.OrNewest() < windows.Rules5 {
-			continue // a pipeline with older rules must keep its rows
-		}
 
 		for _, leaf := range sql.Leaves(ed.catalog.Plan(d)) {
 			mayFollowWriter := leaf.TimeColumn != "" && !leaf.FromDevices

@@ -39,10 +39,6 @@ func changedSettings(before, d *pipelines.Definition) (list []string) {
 		}
 		list = append(list, text)
 	}
-
-	if d.Repair != 0 && before.Rules.OrNewest() < windows.Rules6 {
-		list = append(list, fmt.Sprintf("the SQL rules changed from version %d to %d, which repair needs", before.Rules, d.Rules))
-	}
 	return list
 }
 

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
-	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/actors/streams/inspect"
@@ -31,9 +30,7 @@ func (ed *Editor) Check(ctx context.Context, d pipelines.Definition) (Checked, e
 	if err != nil {
 		return Checked{}, err
 	}
-	if d, err = ed.completed(d, How{}); err != nil {
-		return Checked{}, err
-	}
+	d = ed.completed(d)
 
 	noData := ed.catalog.CheckReferences(&d) // while d has its rows
 	d = catalog.WithoutRows(d)
@@ -52,7 +49,7 @@ func (ed *Editor) Check(ctx context.Context, d pipelines.Definition) (Checked, e
 	// A missing source is no refusal, and is reported among the warnings.
 	c := Checked{Err: firstRefusal(prepared), Sources: prepared[0].SourceTopics(), Into: prepared[0].ResultTopics()}
 	if c.Err == nil {
-		c.Err = cmp.Or(ed.checkFormat(&d), ed.checkUpgrade(&d), noData, ed.catalog.RefuseOtherKeys(draft))
+		c.Err = cmp.Or(noData, ed.catalog.RefuseOtherKeys(draft))
 	}
 	if c.Err != nil {
 		return c, nil
@@ -94,7 +91,7 @@ func (ed *Editor) previewEdit(c *Checked, stored, d *pipelines.Definition) {
 	c.KeepsWindows = err == nil && pipelines.KeepsWindows(stored, d, sources.HaveOnePartition())
 
 	edit := Facts{Stored: ed.versionOf(*stored), Next: ed.versionOf(*d)}
-	c.Recomputes = ed.Settings.Has(settings.GraphsReady) && !pipelines.SameQueries(stored, d) && edit.canSwitch()
+	c.Recomputes = !pipelines.SameQueries(stored, d) && edit.canSwitch()
 	if c.Recomputes && reach.MovesRows(edit.Stored.Plan, edit.Next.Plan) {
 		c.Warnings = append(c.Warnings, pipeline.Warning{Kind: pipeline.SourceWarning, Message: reach.MovedRowsWarning})
 	}

@@ -12,7 +12,7 @@ import (
 // studyGrowth finds the sources that have gained partitions before a change (see package growth).
 func (ed *Editor) studyGrowth(ctx context.Context, c *pending) (err error) {
 	unchanged := ed.catalog.Stored(c.def.Name) == c.def && !c.how.Restart
-	if unchanged || !ed.Settings.Has(settings.SnapshotsReady) {
+	if unchanged {
 		return nil
 	}
 

@@ -31,10 +31,8 @@ type Facts struct {
 	// ReliesOnMovedKeys says that Next groups by the partition key of a source that has gained partitions.
 	ReliesOnMovedKeys bool
 
-	// Courses and Snapshots say that all nodes are upgraded far enough to know those.
-	Courses, Snapshots bool
-	Partitions         int32  // of the hub
-	NewRun             uint64 // the number that a new run gets
+	Partitions int32  // of the hub
+	NewRun     uint64 // the number that a new run gets
 	// Now is the node's clock, and Stamp is the clock of the log's timestamps.
 	Now, Stamp time.Time
 }
@@ -79,9 +77,6 @@ type pending struct {
 func (ed *Editor) study(ctx context.Context, how How, d pipelines.Definition) (c pending, err error) {
 	c = pending{def: catalog.WithoutRows(d.EnsureDefaults()), how: how}
 	if how.backfills() {
-		if err := ed.RequireUpgrade(d.Name, "a start in the past"); err != nil {
-			return c, err
-		}
 		c.backfill, err = ed.planBackfill(ctx, &c.def, how)
 		if err != nil {
 			return c, err
@@ -90,7 +85,7 @@ func (ed *Editor) study(ctx context.Context, how How, d pipelines.Definition) (c
 
 	stored := ed.catalog.Stored(d.Name)
 	course := ed.Settings.Get(settings.PipelineCourse + d.Name)
-	if stored.Name == "" || !ed.Settings.Has(settings.GraphsReady) {
+	if stored.Name == "" {
 		return c, nil
 	}
 
@@ -159,8 +154,6 @@ func (ed *Editor) judge(c *pending, stored pipelines.Definition, storedCourse []
 		Course:     course,
 		Condition:  c.condition,
 		Backfill:   c.backfill,
-		Courses:    ed.Settings.Has(settings.GraphsReady),
-		Snapshots:  ed.Settings.Has(settings.SnapshotsReady),
 		Partitions: ed.Group.Partitions,
 		NewRun:     ed.Settings.Version() + 1,
 		Now:        ed.Group.Now(),

@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
-	"github.com/gemello/gemello/actors/settings"
 )
 
 // CheckGrowth returns why a pipeline would not stay exact if a topic with a number of partitions gained
@@ -36,10 +35,6 @@ func (ed *Editor) obstacleToGrowth(ctx context.Context, d pipelines.Definition, 
 	}
 
 	switch {
-	case !ed.Settings.Has(settings.SnapshotsReady):
-		// Until then, no run can keep its state under a new plan, or regroup with OVER.
-		return fmt.Sprintf("pipeline %s reads it; finish the upgrade of all nodes first", d.Name), nil
-
 	case ed.catalog.NeedsOnePartition(&d, topic):
 		// The definition has no plan for several partitions.
 		return fmt.Sprintf("pipeline %s cannot merge several partitions while it accepts late records; change on_late and on_out_of_order first", d.Name), nil

@@ -15,7 +15,7 @@ import (
 type Action int
 
 const (
-	// Keep starts no new run. Without Facts.Courses, the cores still restart the queries that have changed.
+	// Keep starts no new run.
 	Keep Action = iota
 	// Switch lets a new run take over from the old run, without a gap.
 	Switch
@@ -56,10 +56,6 @@ func (f *Facts) decide() (Verdict, error) {
 	cannotWait := f.obstacleToWaiting() != "" || len(f.Course.Previous) >= maxPrevious
 
 	switch {
-	case !f.Courses:
-		// A node of an earlier build would ignore a course.
-		return Verdict{Action: Keep}, nil
-
 	case f.How.backfills():
 		return f.startInThePast(same)
 
@@ -81,11 +77,6 @@ func (f *Facts) decide() (Verdict, error) {
 	case f.How.lenient && cannotWait:
 		// A refusal would keep a node or a module from starting.
 		return f.forceRestart(), nil
-
-	case f.Next.Rules < f.Stored.Rules:
-		// A run can take over only from the same rules or from older rules.
-		cause := fmt.Sprintf("sql_rules is older than the pipeline's version %d of the SQL rules", f.Stored.Rules)
-		return Verdict{}, needsRestart(f.Next.Name, cause, "remove sql_rules, or apply the pipeline with --restart")
 	}
 	return f.switchRuns()
 }
@@ -148,8 +139,8 @@ func (f *Facts) restart(same bool) Verdict {
 	course := &f.Course
 	fresh := settings.Course{Current: settings.Run{Number: f.NewRun}}
 
-	// The plans may be equal, but no state may pass between the versions, and new actors have no past.
-	if f.Stored.Rules != f.Next.Rules || f.Stored.Actors != f.Next.Actors {
+	// The plans may be equal, but new actors have no past.
+	if f.Stored.Actors != f.Next.Actors {
 		*course = fresh
 	}
 

@@ -25,7 +25,7 @@ func (f *Facts) switchRuns() (Verdict, error) {
 
 	run := &f.Course.Current
 	if f.mustRegroup() {
-		run.Regroups, run.RegroupsOver = true, f.Snapshots
+		run.Regroups, run.RegroupsOver = true, true
 	}
 	run.Retimed = f.retimesActors()
 
@@ -68,9 +68,6 @@ func (f *Facts) obstacleToWaiting() string {
 	case !f.Condition.expired():
 		// The new run can compute those windows itself.
 		return ""
-	case !f.Snapshots:
-		// A node of an earlier build would switch at once.
-		return "finish the upgrade of all nodes"
 	case f.Condition.Suspended:
 		// A suspended run finishes no window.
 		return "resume the pipeline first"

@@ -13,7 +13,6 @@ import (
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/sql/pipelinefile"
-	"github.com/gemello/gemello/windows"
 )
 
 const (
@@ -38,7 +37,6 @@ func compiled(t *testing.T, query string) Version {
 	d := pipeline.Default()
 	d.Name = "p"
 	d.Query = query
-	d.Rules = windows.NewestRules
 	if strings.Contains(query, "actor.") {
 		d.Actors = `{"f":"1"}`
 		d.Functions = `{"f":"old","g":"old"}`
@@ -104,10 +102,6 @@ func TestJudge(t *testing.T) {
 		"a new pipeline needs no course": {next: hourlySum, action: Keep},
 		"an unchanged pipeline stays":    {stored: hourlySum, next: hourlySum, action: Keep},
 		"a comment is no edit":           {stored: hourlySum, next: hourlySum + " -- kWh", action: Keep},
-		"old nodes get no course": {
-			stored: hourlySum, next: hourlyMax, adjust: func(f *Facts) { f.Courses = false },
-			action: Keep,
-		},
 		"an edit recomputes the open windows": {
 			stored: hourlySum, next: hourlyMax,
 			action: Switch, course: held, cost: pipelinefile.Recomputes,
@@ -120,10 +114,6 @@ func TestJudge(t *testing.T) {
 			stored: "SELECT COUNT(*) AS n INTO o FROM s GROUP BY id, SessionWindow(second, 9, 60)",
 			next:   "SELECT COUNT(*) AS n INTO o FROM s GROUP BY id, SessionWindow(second, 3, 60)",
 			action: Switch, course: held, loss: reach.MovedRowsWarning,
-		},
-		"older rules are refused": {
-			stored: hourlySum, next: hourlyMax, adjust: func(f *Facts) { f.Next.Rules = windows.Rules4 },
-			refusal: "sql_rules is older",
 		},
 
 		"a new pipeline starts in the past": {next: hourlySum, how: How{FromStart: true}, action: Restart, course: outline{run: newRun}},
@@ -144,10 +134,6 @@ func TestJudge(t *testing.T) {
 		},
 		"a restart ends a catch-up": {
 			stored: hourlySum, next: hourlySum, how: How{Restart: true}, condition: Condition{Behind: true},
-			action: Restart, course: outline{run: newRun}, loss: droppedWindows,
-		},
-		"a restart with other rules is a new run": {
-			stored: hourlySum, next: hourlyMax, how: How{Restart: true}, adjust: func(f *Facts) { f.Next.Rules = windows.Rules4 },
 			action: Restart, course: outline{run: newRun}, loss: droppedWindows,
 		},
 		"another source restarts": {
@@ -183,10 +169,6 @@ func TestJudge(t *testing.T) {
 		"a suspended run cannot finish them": {
 			stored: hourlySum, next: hourlyMax, condition: suspendedAndExpired,
 			refusal: "from partition 2; resume the pipeline first",
-		},
-		"old nodes cannot finish them": {
-			stored: hourlySum, next: hourlyMax, condition: expired, adjust: func(f *Facts) { f.Snapshots = false },
-			refusal: "finish the upgrade",
 		},
 		"a configuration file drops them, and marks their rows": {
 			stored: hourlySum, next: hourlyMax, how: How{lenient: true}, condition: suspendedAndExpired,
@@ -229,7 +211,7 @@ func TestJudge(t *testing.T) {
 			f := Facts{
 				How: c.how, Stored: compiled(t, c.stored), Next: compiled(t, c.next), Condition: c.condition,
 				Course: settings.Course{Current: settings.Run{Number: oldRun}}, NewRun: newRun,
-				Courses: true, Snapshots: true, Partitions: 8, Now: now, Stamp: now,
+				Partitions: 8, Now: now, Stamp: now,
 			}
 			if c.adjust != nil {
 				c.adjust(&f)
@@ -263,7 +245,7 @@ func TestJudge(t *testing.T) {
 }
 
 func TestNewCodeReachesTheRunThatWaitsForItsSwitch(t *testing.T) {
-	f := Facts{Stored: compiled(t, actorRows), Next: compiled(t, actorRows), Courses: true}
+	f := Facts{Stored: compiled(t, actorRows), Next: compiled(t, actorRows)}
 	f.Course.Hold(f.Stored.Definition, newRun)
 	f.Next.Functions = `{"f":"new"}`
 

@@ -204,7 +204,7 @@ func (ed *Editor) meaningsOf(d *pipelines.Definition, digests map[string]string)
 		}
 
 		m := all[q.Into]
-		hash := punctual.Hash(m.Plan + q.Hash() + q.UnionHash() + q.Meaning() + strings.Join(q.NewerRules, "\n"))
+		hash := punctual.Hash(m.Plan + q.Hash() + q.UnionHash() + q.Meaning())
 		m.Plan = hex.EncodeToString(hash[:16])
 		m.Shape = 31*m.Shape + labeler.Common().Shape
 

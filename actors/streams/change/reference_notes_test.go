@@ -87,8 +87,4 @@ func TestNewReferenceDataGetsNotesForTheTopicsThatJoinIt(t *testing.T) {
 			t.Errorf("%s: the notes are %q with the advice %q, want %s", name, got, advice, c.want)
 		}
 	}
-
-	if err := ed.checkUpgrade(&d); err == nil || !strings.Contains(err.Error(), "repair together with reference data") {
-		t.Errorf("during an upgrade, the error is %v", err)
-	}
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sql/pipeline"
-	"github.com/gemello/gemello/windows"
 )
 
 // takeUploads removes the rows from definitions, and returns the data to store.
@@ -63,14 +62,12 @@ func (ed *Editor) loadFirstRows(ctx context.Context, d *pipelines.Definition, r 
 
 func uploadOf(d *pipelines.Definition, r pipeline.Reference, a device.Audit) references.Upload {
 	return references.Upload{
-		Key:          pipeline.ReferenceKey(d.Name, r.Name),
-		File:         r.File,
-		Topic:        r.Topic,
-		Registry:     d.RegistryOf(r),
-		Rows:         r.Rows,
-		Configured:   a.Actor == ConfigurationActor && r.Topic == "",
-		FormerDigest: r.FormerDigest,
-		KeepsFormer:  d.Rules.OrNewest() < windows.Rules4,
+		Key:        pipeline.ReferenceKey(d.Name, r.Name),
+		File:       r.File,
+		Topic:      r.Topic,
+		Registry:   d.RegistryOf(r),
+		Rows:       r.Rows,
+		Configured: a.Actor == ConfigurationActor && r.Topic == "",
 	}
 }
 

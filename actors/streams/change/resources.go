@@ -12,7 +12,6 @@ import (
 	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/sql/pipelinefile"
-	"github.com/gemello/gemello/windows"
 )
 
 // collection reads and deletes pipelines. An apply calls [Editor.admit] instead of Put, because it writes even an
@@ -78,10 +77,10 @@ func (ed *Editor) AdoptPipeline(ctx context.Context, d *pipelines.Definition) (u
 	if d.ShufflePartitions == 0 && stored.ShufflePartitions != 0 {
 		d.ShufflePartitions = pipeline.DefaultShufflePartitions
 	}
-	next, err := ed.withRules([]pipelines.Definition{*d}, How{})
-	if err != nil || stored.Name == "" {
-		return false, err
+	if stored.Name == "" {
+		return false, nil
 	}
+	next := []pipelines.Definition{ed.completed(*d)}
 	ed.correctKeys(next)
 
 	isNew := func(r pipeline.Reference) bool { return r.Loaded && !ed.hasRows(&stored, r) }
@@ -106,10 +105,6 @@ func (ed *Editor) hasRows(d *pipelines.Definition, r pipeline.Reference) bool {
 		return false
 	}
 
-	if rows, err := ed.Tables.Rows(v); err == nil && pipelinefile.AsSent(rows) == pipelinefile.AsSent(r.Rows) {
-		return true
-	}
-
-	// A pipeline with older rules keeps the rows that an earlier release has made of the same file.
-	return d.Rules < windows.Rules4 && v.Digest == r.FormerDigest
+	rows, err := ed.Tables.Rows(v)
+	return err == nil && pipelinefile.AsSent(rows) == pipelinefile.AsSent(r.Rows)
 }

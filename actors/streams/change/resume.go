@@ -24,10 +24,9 @@ func (ed *Editor) ResumePipeline(ctx context.Context, name string, a device.Audi
 		// Writing the definition again creates deleted result topics, and retries those that refused rows.
 		again := settings.Entry{Key: settings.Pipeline + name, Value: stored, Audit: catalog.PipelineAudit("resume", name, a)}
 
-		// A node of an earlier build would ignore a course.
 		course, err := settings.ParseCourse(name, values[settings.PipelineCourse+name])
-		if err != nil || !ed.Settings.Has(settings.GraphsReady) {
-			return []settings.Entry{again}, err
+		if err != nil {
+			return nil, err
 		}
 
 		course.Resumes++

@@ -8,7 +8,6 @@ import (
 	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sql/pipeline"
-	"github.com/gemello/gemello/windows"
 )
 
 // A core runs its pipelines one after the other, so a large step or a slow function delays all
@@ -19,8 +18,7 @@ import (
 //
 //   - A pipeline gets its shuffle topic when it is first applied with a query that needs a shuffle.
 //   - An edit keeps the topic, so the old run and the new run have the same cores.
-//   - The first topic is the only one that earlier releases know. It is used during a rolling
-//     upgrade, and if the log does not let the hub create topics.
+//   - The first topic is used if the log does not let the hub create topics.
 //
 // Why not a topic for each pipeline: every topic costs a core, a store and a transaction per commit
 // for each of its partitions.
@@ -52,9 +50,6 @@ func (ed *Editor) assignShuffles(ctx context.Context, defs []pipelines.Definitio
 // stored is nil for a new pipeline.
 func (ed *Editor) mayChooseShuffle(d, stored *pipelines.Definition) bool {
 	switch {
-	case d.Rules < windows.Rules4:
-		// The releases with these rules know only the first topic.
-		return false
 	case d.Messages:
 		// A gateway has no memory to spare for more cores.
 		return false
@@ -139,8 +134,7 @@ func (ed *Editor) quietestShuffle(d *pipelines.Definition, others []pipelines.De
 }
 
 // shufflePartitionsFor returns the number of shuffle partitions that a definition gets if it is applied now.
-func (ed *Editor) shufflePartitionsFor(d, stored *pipelines.Definition) int {
-	ofHub, _ := ed.Settings.Rules() // rulesFor has reported the error
+func shufflePartitionsFor(d, stored *pipelines.Definition) int {
 	exists := stored.Name != ""
 
 	switch {
@@ -154,10 +148,6 @@ func (ed *Editor) shufflePartitionsFor(d, stored *pipelines.Definition) int {
 	case exists:
 		// Another number would move the pipeline's groups.
 		return stored.ShufflePartitions
-
-	case windows.Rules(ofHub) < windows.Rules4:
-		// A node of an earlier build would ignore the setting.
-		return 0
 
 	case d.Messages:
 		// The partitions of a gateway are few and never change.

@@ -3,7 +3,6 @@ package change
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -219,31 +218,19 @@ func (ed *Editor) addRuns(tx *transaction, c *pending, course *settings.Course, 
 	return err
 }
 
-// definitionEntry returns the setting for a definition within a transaction. It decides the version
-// of the rules and the shuffle topic again, because another node may have changed the pipeline in the
-// meantime.
-func (ed *Editor) definitionEntry(c *pending, d pipelines.Definition, values map[string][]byte) (e settings.Entry, err error) {
-	if c.how.replaces != nil && !bytes.Equal(c.how.replaces, values[settings.Pipeline+d.Name]) {
-		return e, fmt.Errorf("the pipeline %q was changed at the same time by another request; try again%.0w", d.Name, device.ErrUnavailable)
-	}
-
-	stored := ed.catalog.Stored(d.Name)
-	d.Rules = c.how.rules[d.Name]
-	d.Rules, err = ed.rulesFor(d, stored, c.how)
-	if err != nil {
-		return e, err
-	}
-	if stored.Query == d.Query {
+// definitionEntry returns the setting for a definition within a transaction. It decides the shuffle topic
+// again, because another node may have changed the pipeline in the meantime.
+func (ed *Editor) definitionEntry(c *pending, d pipelines.Definition, values map[string][]byte) (settings.Entry, error) {
+	if stored := ed.catalog.Stored(d.Name); stored.Query == d.Query {
 		d.Shuffle = stored.Shuffle
 	}
-	c.def.Rules = d.Rules
 	c.def.Shuffle = d.Shuffle
 
-	// PipelineEntry leaves out an old version of the rules, which is right only if this hub implies that version.
-	e, err = settings.PipelineEntry(d)
-	var read pipelines.Definition
-	if ed.Settings.ParsePipeline(e.Value, &read) == nil && read.Rules != d.Rules {
-		e.Value, err = json.Marshal(&d)
+	// An unchanged definition keeps its bytes, which may have members that this release ignores.
+	key := settings.Pipeline + d.Name
+	var stored pipelines.Definition
+	if ed.Settings.ParsePipeline(values[key], &stored) == nil && stored == d {
+		return settings.Entry{Key: key, Value: values[key]}, nil
 	}
-	return e, err
+	return settings.PipelineEntry(d)
 }

@@ -21,7 +21,7 @@ import (
 func (pl *Planner) GrowsInPlace(course *settings.Course, stored pipelines.Definition, topic string, before int32) bool {
 	starting := course.Deciding != 0 || (course.Current.Starts != nil && !course.Current.Begun)
 	single := slices.ContainsFunc(course.Previous, func(r settings.Run) bool { return len(r.Single) > 0 })
-	if starting || single || !pl.Settings.Has(settings.SnapshotsReady) {
+	if starting || single {
 		return false
 	}
 

@@ -48,19 +48,13 @@ func (pl *Planner) Entries(values map[string][]byte, name, topic string, before 
 	}
 	w := widening{topic: topic, before: before, width: width, checkpoints: checkpoints}
 
-	effect := pl.effectOn(&course, stored, w)
-	upgraded := pl.Settings.Has(settings.SnapshotsReady)
-	switch {
-	case before >= width.Partitions:
+	if before >= width.Partitions {
 		// Another node has made the step.
-		return nil, nil
-
-	case !upgraded && effect.isNone():
-		// Beside a node of an earlier build, only an affected pipeline notes a growth.
 		return nil, nil
 	}
 
-	if effect.changesPlan && upgraded {
+	effect := pl.effectOn(&course, stored, w)
+	if effect.changesPlan {
 		pl.inheritWatermarks(&course, stored, w)
 	}
 	if effect.splitsKeys && !effect.unmerged { // an unmerged pipeline has its own warning
@@ -88,8 +82,6 @@ type effects struct {
 	changesPlan bool // a run needs another plan
 	unmerged    bool // a run has no plan for several partitions
 }
-
-func (e effects) isNone() bool { return e == effects{} }
 
 // effectOn returns what a growth does to the runs of a course.
 func (pl *Planner) effectOn(course *settings.Course, stored pipelines.Definition, w widening) effects {
@@ -143,6 +135,6 @@ const SplitKeys = "a key that has moved gets one row from each of its partitions
 // regroup makes step 3 for a run, if its definition relies on the partition key of a topic.
 func (pl *Planner) regroup(run *settings.Run, d pipelines.Definition, topic string) {
 	if pl.ReliesOnKey(d, topic) {
-		run.Regroups, run.RegroupsOver = true, pl.Settings.Has(settings.SnapshotsReady)
+		run.Regroups, run.RegroupsOver = true, true
 	}
 }

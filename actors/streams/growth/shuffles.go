@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
-	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/sql"
 )
 
@@ -55,7 +54,7 @@ func (pl *Planner) CountShuffles(d pipelines.Definition, topic string) (single, 
 		return 0, 0, 0
 	}
 
-	d.Regroup, d.RegroupOver = true, pl.Settings.Has(settings.SnapshotsReady)
+	d.Regroup, d.RegroupOver = true, true
 	regrouping, err := pl.catalog.Compile(&d)
 	if err != nil || regrouping.Unmergeable != nil {
 		regrouping = t

@@ -72,7 +72,7 @@ func (st *Steerer) decide(ctx context.Context, course *settings.Course, d *pipel
 
 	t.next.run.References = referenceTimes(t.cores, d)
 	t.next.run.Partial = t.partialRows(at, lost)
-	t.inheritClocks(at)
+	t.inheritClocks()
 	t.release(at)
 	return true, nil
 }
@@ -182,15 +182,11 @@ func inheritPartial(old *settings.Run, queries []*sql.Query, at, newest windows.
 
 // inheritClocks makes a record late for the new run if it was late for the old run, so that exactly one of
 // the runs counts that record.
-func (t *takeover) inheritClocks(at windows.Tick) {
+func (t *takeover) inheritClocks() {
 	old, next := t.old.run, t.next.run
 
 	// Up to the switch, a fast clock must advance the watermarks of both runs alike.
 	next.LimitsLeadsFrom = old.LimitsLeadsFrom
-	beginsToLimit := t.old.def.Rules < windows.Rules5 && t.next.def.Rules >= windows.Rules5
-	if beginsToLimit && t.reached != windows.Unset {
-		next.LimitsLeadsFrom = new(max(at, t.reached) + 1)
-	}
 
 	// Where producers set the timestamps, a record can be older than an idle tick that came before it.
 	stampedByProducers := func(c streams.CommittedCore) bool { return !c.LogTime && !t.catalog.IsShuffle(c.Topic) }

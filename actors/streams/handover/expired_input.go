@@ -6,7 +6,6 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams/reach"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sql"
@@ -179,8 +178,8 @@ func (t *takeover) awaitLostInput(at windows.Tick, lost lostInput) windows.Tick 
 		}
 		return at
 
-	case next.Inherits, next.Retimed, !t.Settings.Has(settings.SnapshotsReady):
-		// The old run cannot go on: it is suspended, it would stall an actor, or no snapshot has its state.
+	case next.Inherits, next.Retimed:
+		// The old run cannot go on: it is suspended, or it would stall an actor.
 		t.noteGap("retention had deleted older records of topic %s, so the first rows after the switch may be missing or partial; "+
 			"keep the topic's records for at least %s", lost.topic, reach.LongestLookback(t.next.Plan).Duration())
 		t.course.Began = new(max(*t.course.Began, lost.upTo))

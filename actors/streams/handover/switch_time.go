@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/actors/streams/reach"
 	"github.com/gemello/gemello/windows"
@@ -41,7 +40,7 @@ func (t *takeover) tightenReached() {
 
 	// A retimed actor gets no new record before the switch, so one record from a fast clock would stall it.
 	retimesOnlyActors := t.next.run.Retimed && onlyActorsRead(slices.Concat(t.old.MergingPlan, t.next.MergingPlan))
-	if retimesOnlyActors && t.Settings.Has(settings.SnapshotsReady) {
+	if retimesOnlyActors {
 		present := max(heldWatermark(t.cores, t.next.def.Name), windows.TickOf(t.Group.Clocks().Stamp))
 		t.reached = min(t.reached, present)
 	}

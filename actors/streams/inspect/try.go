@@ -12,7 +12,6 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/partition/trial"
 	"github.com/gemello/gemello/actors/streams"
-	"github.com/gemello/gemello/actors/streams/catalog"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
@@ -143,7 +142,7 @@ func (ins *Inspector) try(ctx context.Context, d pipelines.Definition, since tim
 // trialOf returns the options of a dry run up to the present, without records yet, and the sources
 // that it reads. It refuses sources that must not be read.
 func (ins *Inspector) trialOf(ctx context.Context, d pipelines.Definition) (trial.Options, []trial.Source, error) {
-	d = ins.asApplied(d)
+	d = d.EnsureDefaults()
 	queries, err := pipelines.Compile(&d, false)
 	if err == nil {
 		err = cmp.Or(pipelines.RefuseTopics(&d, queries, ins.catalog.Unreadable), ins.catalog.RefuseRegistry(&d, queries))
@@ -166,14 +165,6 @@ func (ins *Inspector) trialOf(ctx context.Context, d pipelines.Definition) (tria
 		ListeningSince: ins.ListeningSince,
 	}
 	return o, trial.SourcesOf(queries), err
-}
-
-// asApplied fills in the defaults of a definition. As in an apply, an unchanged query keeps the stored
-// pipeline's version of the SQL rules, unless the definition names a version.
-func (ins *Inspector) asApplied(d pipelines.Definition) pipelines.Definition {
-	d = d.EnsureDefaults()
-	d.Rules = cmp.Or(d.Rules, catalog.OlderRules(d, ins.catalog.Stored(d.Name), windows.NewestRules))
-	return d
 }
 
 // withRows returns a definition for a dry run, with the rows of all of its references. Those that

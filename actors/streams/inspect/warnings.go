@@ -79,7 +79,7 @@ func (ins *Inspector) sampleSources(ctx context.Context, queries []*sql.Query, f
 
 // dryRunWarnings returns the warnings about a definition that is tried and not applied.
 func (ins *Inspector) dryRunWarnings(ctx context.Context, d pipelines.Definition) []pipeline.Warning {
-	d = ins.asApplied(d)
+	d = d.EnsureDefaults()
 	queries, err := pipelines.Compile(&d, true)
 	if err != nil {
 		return nil

@@ -22,7 +22,6 @@ type Metrics struct {
 	slows     *prometheus.GaugeVec
 	affected  *prometheus.GaugeVec
 	cpu       *prometheus.CounterVec
-	outdated  prometheus.Gauge
 	actorKeys *prometheus.GaugeVec
 	calls     *prometheus.CounterVec
 
@@ -104,10 +103,6 @@ func New(r prometheus.Registerer, now func() time.Time) *Metrics {
 		affected: prometheus.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "pipe_affected_records",
 			Help: "Records and values of the last 10 minutes that a pipeline did not use as they were sent, by kind."}, []string{"pipeline", "partition", "source", "kind"}),
-		outdated: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "pipe_older_rules",
-			Help: "Pipelines of the hub that keep an older version of the SQL rules, and could give other rows under the newest version.",
-		}),
 		actorKeys: prometheus.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "pipe_actor_keys",
 			Help: "Keys for which the actors of a pipeline have state or timers.",
@@ -125,7 +120,7 @@ func New(r prometheus.Registerer, now func() time.Time) *Metrics {
 	if r != nil {
 		prometheus.WrapRegistererWithPrefix("gemello_", r).MustRegister(
 			m.records, m.rows, m.delay, m.windows, m.keys, m.state, m.suspended,
-			m.skipped, m.slows, m.affected, m.cpu, m.outdated, m.actorKeys, m.calls,
+			m.skipped, m.slows, m.affected, m.cpu, m.actorKeys, m.calls,
 		)
 	}
 	return m

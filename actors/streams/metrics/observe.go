@@ -186,6 +186,3 @@ func (m *Metrics) ObserveSkipped(source string, p int32, pipeline string, total 
 
 	x.skipped.Set(float64(sum))
 }
-
-// SetOutdated publishes how many pipelines could give other rows under the newest SQL rules.
-func (m *Metrics) SetOutdated(n int) { m.outdated.Set(float64(n)) }

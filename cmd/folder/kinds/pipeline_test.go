@@ -48,7 +48,7 @@ func reloaded(t *testing.T, d pipeline.Definition) pipeline.Definition {
 func TestEachSettingOfAPipelineIsExported(t *testing.T) {
 	tried := map[string]bool{"Name": true, "Messages": true, "Shuffle": true, "Actors": true} // no user sets the last three
 	for _, d := range []pipeline.Definition{
-		{Late: 15, OutOfOrder: windows.Minute, OnLate: "accept", OnOutOfOrder: "drop", OnEarly: "clamp", Grace: windows.Hour, Rules: windows.Rules3},
+		{Late: 15, OutOfOrder: windows.Minute, OnLate: "accept", OnOutOfOrder: "drop", OnEarly: "clamp", Grace: windows.Hour},
 		{Key: "none", Arrival: "read", ShufflePartitions: 3, Inputs: `{"i":"007"}`, Outputs: `{"o":"true"}`, Registry: "https://r.invalid"},
 		{Repair: windows.Day},
 		{Format: pipeline.CSV, Delimiter: "\t", Header: "true", Columns: pipeline.ColumnsOf("a,b", "null")},
@@ -87,7 +87,7 @@ func TestTheTextOfAPipelineHasOneExport(t *testing.T) {
 	for _, d.Query = range []string{"\n\tSELECT a \r\r\nFROM i \r\n", "SELECT '\x00\u2028${A}' AS a FROM i", "SELECT 'é\ufffd' AS a\rFROM i"} {
 		reloaded(t, d)
 	}
-	d.Query, d.ShufflePartitions, d.Rules = "SELECT a FROM i", pipeline.DefaultShufflePartitions, windows.NewestRules
+	d.Query, d.ShufflePartitions = "SELECT a FROM i", pipeline.DefaultShufflePartitions
 	if got := pipelinefile.Describe(d, nil).YAML; got != "name: p\nquery_file: p.sql\n" {
 		t.Errorf("with defaults: %s", got)
 	}
@@ -100,7 +100,7 @@ func TestMistakesInAPipelineHaveTheirFileAndLine(t *testing.T) {
 		"query: |\n  SELECT a\n  FROM WHERE": "p.yaml:3: ",
 		query + "lat: 1s":                    "p.yaml:2: unknown key",
 		query + "on_late: x":                 "p.yaml:2: on_late",
-		query + "sql_rules: 99":              "p.yaml:2: sql_rules",
+		query + "sql_rules: 7":               "p.yaml:2: unknown key 'sql_rules'",
 		query + "query_file: p.sql":          "p.yaml:2: the key",
 		"query_file: ../../p.sql":            "p.yaml:1: query_file: ../../p.sql is outside",
 		query + "functions: {f: /f.js}":      "p.yaml:2: functions.f: /f.js is outside",

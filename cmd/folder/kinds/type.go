@@ -27,7 +27,7 @@ func loadType(f *folder.File) (*folder.Item, error) {
 	if len(t.Fields) == 0 {
 		return nil, err
 	}
-	item := &folder.Item{Resource: typefile.Describe(*t, t.Rules)}
+	item := &folder.Item{Resource: typefile.Describe(*t)}
 	if err != nil {
 		return item, err // a field that is only half renamed still breaks its readers
 	}

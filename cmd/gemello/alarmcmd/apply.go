@@ -176,8 +176,6 @@ type appliedRule struct {
 
 // applyRules applies rules in order, and prints each result unless the output is JSON. The node first
 // checks all rules of a file, so that a wrong rule does not leave the file half applied.
-//
-// It does not use [cli.AdminFlags.Edit], because earlier releases have the dry run of a rule too.
 func applyRules(ctx context.Context, f *cli.AdminFlags, c *cli.AdminClient, list []alarm.Rule, q url.Values) ([]appliedRule, error) {
 	applied := make([]appliedRule, len(list))
 	put := func(i int, q url.Values, out any) error {

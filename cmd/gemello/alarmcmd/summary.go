@@ -18,7 +18,7 @@ import (
 const alarmsWithin = 6 * time.Second
 
 // AlarmSummary returns the counts of alarms, or nil if there is nothing to report. An edge gateway
-// and a node of an earlier release have no alarms.
+// has no alarms.
 func AlarmSummary(ctx context.Context, c *cli.AdminClient) *alarmapi.Summary {
 	ctx, cancel := context.WithTimeout(ctx, alarmsWithin)
 	defer cancel()

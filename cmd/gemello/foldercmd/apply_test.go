@@ -26,7 +26,7 @@ func TestAnExportGivesAnEqualHub(t *testing.T) {
 	if text := fmt.Sprint(exported); strings.Contains(text, "s3cret") || strings.Contains(text, signature) {
 		t.Errorf("the export has a secret: %s", text)
 	}
-	wantParts(t, exported["pipelines/means.yaml"], "sql_rules: 4")
+	wantParts(t, exported["pipelines/means.yaml"], "early: 41m")
 	wantParts(t, exported["dashboards/hall.yaml"], `"$${LITERAL}"`)
 	if got := exported["alarms/hot.yaml"]; strings.Contains(got, "severity") {
 		t.Errorf("the export has a default: %s", got)

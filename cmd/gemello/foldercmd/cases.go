@@ -18,7 +18,6 @@ import (
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/printable"
 	"github.com/gemello/gemello/sql/pipeline"
-	"github.com/gemello/gemello/windows"
 )
 
 // runCases runs the test cases of a folder, and returns how many have passed. It prints the differences to w, and
@@ -63,14 +62,14 @@ func testedParts(f *folder.Folder) *cases.Folder {
 		switch d := item.Definition.(type) {
 		case *definition.Type:
 			e := &catalog.Entry{Stored: catalog.Stored{Type: *d}}
-			e.Compiled, e.Err = driver.Compile(d, d.Rules.OrNewest())
+			e.Compiled, e.Err = driver.Compile(d)
 			tested.Types = tested.Types.With(e)
 		case *pipeline.Definition:
 			tested.Pipelines = append(tested.Pipelines, d)
 		case *config.EnrichmentConfig:
 			tested.Routing.Enrichments = append(tested.Routing.Enrichments, devices.Enrichment(*d))
 		case *alarm.Rule:
-			tested.Rules = append(tested.Rules, replay.Options{Rule: *d, SQLRules: windows.Rules(d.PinnedRules)})
+			tested.Rules = append(tested.Rules, replay.Options{Rule: *d})
 		}
 	}
 	return tested

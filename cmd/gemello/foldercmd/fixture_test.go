@@ -30,7 +30,7 @@ func everyKind() map[string]string {
 		"topics/orders.yaml":           "retention: 41d\n",
 		"types/probe.yaml":             "devices: tags.model = 'probe'\nfields:\n  heat: {type: number, max: 41}\n",
 		"pipelines/a-peaks.yaml":       "query: SELECT deviceId, mean INTO peaks FROM means WHERE mean > 41\n",
-		"pipelines/means.yaml":         "query_file: means.sql\nearly: 41m\nsql_rules: 4\nfunctions: {twice: twice.js}\n",
+		"pipelines/means.yaml":         "query_file: means.sql\nearly: 41m\nfunctions: {twice: twice.js}\n",
 		"pipelines/means.sql":          "SELECT deviceId, AVG(udf.twice(heat)) AS mean\nINTO means FROM devices\nGROUP BY deviceId, TumblingWindow(minute, 1)\n",
 		"pipelines/twice.js":           "function main(x) { return Number(`${x}`) * 2; }\n",
 		"pipelines/sites.yaml":         "query: SELECT d.heat, s.site INTO sited FROM devices d JOIN sites s ON d.deviceId = s.id\nreferences: {sites: sites.csv}\n",

@@ -46,15 +46,15 @@ func TestAFolderRestartsAnActorOnlyWithConsent(t *testing.T) {
 	n.Expect(t, 0, "", "diff "+dir)
 }
 
-func TestAFolderHasTheRulesAndTheCurrentDataOfAPipeline(t *testing.T) {
+func TestAFolderHasTheCurrentDataOfAPipeline(t *testing.T) {
 	t.Parallel()
 	n, dir, write := pipelineFolder(t)
-	const settings = "query_file: p.sql\nsql_rules: 3\nreferences: {r: r.csv}"
+	const settings = "query_file: p.sql\nreferences: {r: r.csv}"
 	write("p.yaml", settings+"\nshuffle_partitions: 2")
 	write("p.sql", "SELECT COUNT(r.site) AS n INTO o FROM devices d JOIN r ON d.deviceId = r.id GROUP BY TumblingWindow(hour, 1)")
 	write("r.csv", "id,site\n007,R&D\n")
 	n.Expect(t, 0, "", "apply "+dir, "1 created")
-	n.Expect(t, 0, "", "pipeline show p", "version 3", "folder test")
+	n.Expect(t, 0, "", "pipeline show p", "folder test")
 	n.Expect(t, 0, "", "diff "+dir)
 
 	n.Expect(t, 0, `{"id":"007","site":"<A&B>"}`, "pipeline reference set p r -", "belongs to the folder test")
@@ -66,8 +66,6 @@ func TestAFolderHasTheRulesAndTheCurrentDataOfAPipeline(t *testing.T) {
 	write("p.yaml", settings)
 	n.Expect(t, 0, "", "apply "+dir, "shuffle_partitions: 2 -> (default)", "recomputed")
 	n.Expect(t, 0, "", "pipeline reference show p r", "!A&B", "!u0026B")
-	n.Must(t, "pipeline", "upgrade", "p")
-	n.Expect(t, 3, "", "diff "+dir, "must restart: sql_rules is older")
 	write("p.sql", "SELECT COUNT(*) AS n INTO p FROM o GROUP BY TumblingWindow(hour, 1)\nSELECT n INTO o FROM p")
 	n.Expect(t, 3, "", "diff "+dir, "loss: the open windows", "!must restart")
 }

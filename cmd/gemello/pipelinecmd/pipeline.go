@@ -32,7 +32,7 @@ func NewPipelineCmd(a *cli.App) *cobra.Command {
 	return cli.CommandGroup("pipeline", "Create, inspect and test SQL pipelines",
 		newPipelineApplyCmd(a), newPipelineListCmd(a), newPipelineShowCmd(a), newPipelineTimeCmd(a), newPipelineDeleteCmd(a), newPipelineResumeCmd(a),
 		newPipelineExplainCmd(a), newPipelineWhyCmd(a), newPipelineTryCmd(a), newPipelineTestCmd(a), newPipelineCheckCmd(a),
-		newPipelineReferenceCmd(a), newPipelineUpgradeCmd(a), newPipelineStateCmd(a), newPipelineRepairCmd(a))
+		newPipelineReferenceCmd(a), newPipelineStateCmd(a), newPipelineRepairCmd(a))
 }
 
 func newPipelineApplyCmd(a *cli.App) *cobra.Command {
@@ -43,8 +43,7 @@ func newPipelineApplyCmd(a *cli.App) *cobra.Command {
 			"in a YAML file, which has the same format as the pipelines section of the configuration file.\n" +
 			"Without -f and --query, or with -f -, the command reads standard input.\n\n" +
 			"A new pipeline starts with new messages, unless --from is given. A changed query recomputes\n" +
-			"its open windows from the log, and warns if rows could be missing or repeated. A new or changed query\n" +
-			"follows the newest SQL rules. An unchanged query keeps its rules, unless --new-rules is given.\n\n" +
+			"its open windows from the log, and warns if rows could be missing or repeated.\n\n" +
 			"Warnings go to standard error, for example when the query reads a field that no recent\n" +
 			"record has, or when time policies are set without TIMESTAMP BY.",
 		Args: cobra.MaximumNArgs(1),
@@ -83,13 +82,7 @@ func newPipelineApplyCmd(a *cli.App) *cobra.Command {
 				if err := json.Unmarshal(out, &p); err != nil {
 					return fmt.Errorf("cannot decode the pipeline in the node's response: %w", err)
 				}
-				if err := checkStartFlags(start, &p); err != nil {
-					return err
-				}
 				name := pipelines[i].Name
-				if setting := ignoredSetting(&pipelines[i], &p, start.Has("newRules")); setting != "" {
-					return fmt.Errorf("the node has applied the pipeline '%s' without the setting %s, because it runs an older build; upgrade all nodes, then try again", name, setting)
-				}
 				var effect resource.Effect
 				if i < len(effects) {
 					effect = *effects[i]
@@ -124,7 +117,7 @@ func printApplied(f *cli.AdminFlags, name string, p *pipelineapi.Pipeline, effec
 	}
 	// p.Changes has the settings with the values of their defaults, but lacks the content of files.
 	effect.Changes = slices.DeleteFunc(effect.Changes, func(c resource.Change) bool {
-		return !slices.Contains([]string{"query", "grace", "sql_rules"}, c.Key) && !strings.Contains(c.From+c.To, "\n") && !strings.HasSuffix(c.Key, ".file")
+		return !slices.Contains([]string{"query", "grace"}, c.Key) && !strings.Contains(c.From+c.To, "\n") && !strings.HasSuffix(c.Key, ".file")
 	})
 	cli.PrintChanges(a.Stderr, &effect, false)
 	for _, change := range p.Changes {
@@ -335,17 +328,4 @@ func newPipelineDeleteCmd(a *cli.App) *cobra.Command {
 		return f.DeleteResource(pipelinePath(args[0]), nil, args[0])
 	}
 	return cmd
-}
-
-// ignoredSetting returns a setting that a node has not applied, or "". newRules says that the rules were to change.
-func ignoredSetting(sent *pipeline.Definition, applied *pipelineapi.Pipeline, newRules bool) string {
-	switch {
-	case sent.Repair != 0 && applied.Repair == "":
-		return "repair"
-	case sent.SoFar && !applied.SoFar:
-		return "so_far"
-	case sent.Rules != 0 && int(sent.Rules) != applied.Rules && !newRules:
-		return "sql_rules"
-	}
-	return ""
 }

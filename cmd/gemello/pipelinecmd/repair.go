@@ -87,16 +87,11 @@ func (o *repairFlags) check() error {
 	return o.CheckRange(time.Now())
 }
 
-// request has the newer members only if they are set, because a node of an earlier release refuses them.
 func (o *repairFlags) request() map[string]any {
-	body := map[string]any{"from": o.From, "to": o.To, "dryRun": o.dryRun, "presentTwins": o.presentTwins}
-	if o.force {
-		body["force"] = true
+	return map[string]any{
+		"from": o.From, "to": o.To,
+		"dryRun": o.dryRun, "presentTwins": o.presentTwins, "force": o.force, "accept": o.accept,
 	}
-	if o.accept {
-		body["accept"] = true
-	}
-	return body
 }
 
 type repairCommand struct {

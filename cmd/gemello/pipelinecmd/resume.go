@@ -15,11 +15,10 @@ import (
 	"github.com/gemello/gemello/hub/config"
 )
 
-// startFlags declares --from, --restart and --new-rules. The returned function gives their query parameters.
+// startFlags declares --from and --restart. The returned function gives their query parameters.
 func startFlags(cmd *cobra.Command) func() (url.Values, error) {
 	from := cmd.Flags().String("from", "", "start a new pipeline in the past"+cli.TimeUsage)
 	restart := cmd.Flags().Bool("restart", false, "drop the open windows of a changed query instead of recomputing them, and clear the state of the actors; with --from, start an existing pipeline again")
-	newRules := cmd.Flags().Bool("new-rules", false, "switch to the newest SQL rules even if the query is unchanged")
 	return func() (url.Values, error) {
 		query := url.Values{}
 		if cmd.Flags().Changed("from") {
@@ -32,22 +31,8 @@ func startFlags(cmd *cobra.Command) func() (url.Values, error) {
 		if *restart {
 			query.Set("restart", "true")
 		}
-		if *newRules {
-			query.Set("newRules", "true")
-		}
 		return query, nil
 	}
-}
-
-// checkStartFlags reports a node that is too old to know --from or --new-rules, and has ignored the flag.
-func checkStartFlags(query url.Values, p *pipelineapi.Pipeline) error {
-	if query.Has("newRules") && p.Rules == 0 {
-		return fmt.Errorf("the node has applied the pipeline '%s' without --new-rules, because it runs an older build; upgrade all nodes, then try again", p.Name)
-	}
-	if query.Has("from") && !p.Backfilled {
-		return fmt.Errorf("the node has applied the pipeline '%s' without --from, because it runs an older build; upgrade all nodes, then apply the pipeline with --restart and --from", p.Name)
-	}
-	return nil
 }
 
 // catchUpNotes say how far a pipeline has caught up, and when a changed query takes over.

@@ -51,7 +51,7 @@ func newPipelineShowCmd(a *cli.App) *cobra.Command {
 				{"delay", delayOf(&p)}, {"repair", briefDuration(p.Repair)}, {"so far", soFarOf(&p)},
 				{"late", p.Late + ", " + p.OnLate}, {"out of order", p.OutOfOrder + ", " + p.OnOutOfOrder}, {"early", p.Early + ", " + p.OnEarly},
 				{"duplicates", duplicatesOf(&p)}, {"tombstones", tombstonesOf(&p)}, {"repaired", repairsOf(&p)},
-				{"snapshots", snapshotsOf(&p)}, {"shuffle", shuffleOf(&p)}, {"SQL rules", rulesOf(&p)},
+				{"snapshots", snapshotsOf(&p)}, {"shuffle", shuffleOf(&p)},
 			}, remarkLines(&p), doubtLines(&p), c.Links(ctx, resource.Pipeline.Named(p.Name))) {
 				if line[1] != "" {
 					w.Printf("%s\t%s\n", line[0], line[1])

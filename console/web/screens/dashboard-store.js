@@ -16,19 +16,10 @@ const accepted = new Set();
 /** @param {unknown} e */
 const isConflict = (e) => e instanceof Failure && e.status === 412;
 
-/** @param {Partial<Dashboard>} dashboard */
-const hasDialect = ({ panels = [], variables = [] }) =>
-  [...panels, ...variables].some((q) => q.dialect && q.sql);
-
 /** @param {string} name @param {Partial<Dashboard>} body @param {Record<string, string>} headers @returns {Promise<Dashboard>} */
 async function put(name, body, headers) {
   const { saveChecked } = await import('./resource-edit.js');
-  const stored = await saveChecked('PUT', path`dashboards/${name}`, { body, headers, accepted });
-  if (hasDialect(body) && !hasDialect(stored))
-    throw new Error(
-      'An older node has saved the query without its dialect. Upgrade all nodes, and then choose the dialect again.',
-    );
-  return stored;
+  return saveChecked('PUT', path`dashboards/${name}`, { body, headers, accepted });
 }
 
 /**

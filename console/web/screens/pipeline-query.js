@@ -61,7 +61,6 @@ export function policies(p) {
     p.stateTtl && [h('dt', {}, 'State TTL'), h('dd', {}, brief(p.stateTtl))],
     p.key && p.key !== 'deviceId' && [h('dt', {}, 'Partition key'), h('dd', { class: 'm' }, p.key)],
     shuffled ? [h('dt', {}, 'Shuffle partitions'), h('dd', {}, String(shuffled))] : null,
-    p.rules ? [h('dt', {}, 'SQL rules'), h('dd', {}, `version ${p.rules}`)] : null,
     p.functions && [h('dt', {}, 'Functions'), h('dd', { class: 'm' }, Object.keys(p.functions).join(', '))],
     Object.entries({ ...p.inputs, ...p.outputs }).map(([name, topic]) => [h('dt', { class: 'm' }, name), h('dd', { class: 'm' }, topic)])));
 }

@@ -34,7 +34,7 @@ export async function open(page, place, signal) {
   if (signal.aborted) return;
   const name = place.id, own = path`pipelines/${name}`, line = timeline();
   const state = {
-    pipeline: /** @type {Pipeline | null} */ (null), error: /** @type {unknown} */ (null), failed: '', upgradeFailed: '', repairForm: false,
+    pipeline: /** @type {Pipeline | null} */ (null), error: /** @type {unknown} */ (null), failed: '', repairForm: false,
     chosen: ms(place.query.get('at')), key: place.query.get('key') ?? '', step: Number(place.query.get('step')) || 0,
     detail: /** @type {import('./pipeline-why.js').Detail | null} */ (null), paused: false, edited: place.query.get('do') === 'edit' && may('apply_pipeline'), gone: false,
   };
@@ -117,9 +117,6 @@ export async function open(page, place, signal) {
         h('progress', { 'aria-label': 'Progress of catching up', max: 100, value: p.catchUp.percent })),
       p.switch?.pending && p.switch.at && h('div', { class: 'problem yet', role: 'status', key: 'switch' }, h('p', {}, 'The query was changed. The previous query writes the rows up to the event time ', h('span', { title: iso(p.switch.at) }, when(p.switch.at)), ', and this query writes the later rows.')),
       remarksOf(p),
-      Boolean(p.newerRules?.length) && may('upgrade_pipeline') && h('div', { class: 'problem yet', key: 'rules' },
-        h('p', {}, 'Switching to the new SQL rules recomputes the open windows and cannot be undone. Changing the query also switches to the new rules.'),
-        h('button', { type: 'button', click: upgrade }, 'Switch to the new rules'), state.upgradeFailed && h('p', { class: 'bad', role: 'alert' }, state.upgradeFailed)),
     ];
   }
 
@@ -227,17 +224,6 @@ export async function open(page, place, signal) {
       said.set(`Resumed pipeline ${name}`);
     } catch (e) {
       state.failed = e instanceof Error ? e.message : String(e);
-    }
-    redraw();
-  }
-
-  async function upgrade() {
-    state.upgradeFailed = '';
-    try {
-      taken(await call('POST', `${own}/upgrade`));
-      said.set(`Switched pipeline ${name} to the new SQL rules`);
-    } catch (e) {
-      state.upgradeFailed = e instanceof Error ? e.message : String(e);
     }
     redraw();
   }

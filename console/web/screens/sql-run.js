@@ -22,15 +22,11 @@ const MOST_ROWS = 10_000,
   MOST_TEXT = 16 << 20;
 
 /** @param {Request} body @param {AbortSignal} signal */
-async function send(body, signal) {
-  const response = await request('POST', 'sql', { body, headers: FRAMES, signal }).catch((e) => {
+function send(body, signal) {
+  return request('POST', 'sql', { body, headers: FRAMES, signal }).catch((e) => {
     if (!(e instanceof Failure && e.code === 'Unreachable')) throw e;
     throw new Failure(0, { code: e.code, message: 'The node is not responding.' });
   });
-  // During an upgrade, a load balancer can choose a node that ignores the dialect.
-  if (!body.dialect || response.headers.get('x-gemello-dialect') === body.dialect) return response;
-  await response.body?.cancel();
-  throw new Error('The node is too old for the PostgreSQL dialect. Upgrade all nodes.');
 }
 
 /**

@@ -100,9 +100,6 @@ func (h *handlers) clear(ctx context.Context, c *rest.Call) error {
 	case len(in.Note) > alarm.MaxNoteBytes:
 		return invalidf("note: the text has %d bytes, and the limit is %d", len(in.Note), alarm.MaxNoteBytes)
 	}
-	if err := h.Rules.Upgraded("clearing an alarm by hand"); err != nil {
-		return err
-	}
 	var out alarm.Alarm
 	err := h.operate(ctx, c, "clear", in.Rule, in.Key, func() (err error) {
 		out, err = h.view(c).Clear(ctx, tracker.Clearing{Rule: in.Rule, Key: in.Key, By: c.User.Name, Note: in.Note, Since: in.Since})

@@ -11,7 +11,6 @@ import (
 	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/syntax"
-	"github.com/gemello/gemello/windows"
 )
 
 // Compiled has the compiled expressions of a rule. It is immutable.
@@ -36,11 +35,8 @@ func Check(rule alarm.Rule) (alarm.Rule, error) {
 	if err == nil {
 		err = checkPatterns(&rule)
 	}
-	if v := rule.PinnedRules; v != 0 && (v < int(windows.Rules4) || v > int(windows.NewestRules)) {
-		err = &alarm.RuleError{Flag: "sql-rules", Msg: fmt.Sprintf("invalid value %d; expected a version from %d to %d", v, windows.Rules4, windows.NewestRules)}
-	}
 	if err == nil {
-		_, err = Compile(rule, windows.NewestRules)
+		_, err = Compile(rule)
 	}
 	if err != nil {
 		return alarm.Rule{}, err
@@ -51,10 +47,8 @@ func Check(rule alarm.Rule) (alarm.Rule, error) {
 // Source returns the name that a rule's source has in SQL.
 func Source(rule alarm.Rule) string { return cmp.Or(rule.Topic, sql.DevicesSource) }
 
-// Compile compiles a normalized rule with a version of the SQL semantics, where 0 is the newest. A
-// version that the rule pins takes precedence. An error wraps an *alarm.RuleError.
-func Compile(rule alarm.Rule, rules windows.Rules) (*Compiled, error) {
-	rules = cmp.Or(windows.Rules(rule.PinnedRules), rules)
+// Compile compiles a normalized rule. An error wraps an *alarm.RuleError.
+func Compile(rule alarm.Rule) (*Compiled, error) {
 	key := rule.KeyExpression()
 	if rule.WatchesDevices() {
 		key = ""
@@ -71,10 +65,10 @@ func Compile(rule alarm.Rule, rules windows.Rules) (*Compiled, error) {
 		if s.text == "" {
 			continue
 		}
-		x, err := sql.CompileExpression(s.text, Source(rule), s.role, rules)
+		x, err := sql.CompileExpression(s.text, Source(rule), s.role, 0)
 		if err != nil {
 			return nil, ruleError(s.flag, suggestBrackets(err, s.text, func(text string) error {
-				_, err := sql.CompileExpression(text, Source(rule), s.role, rules)
+				_, err := sql.CompileExpression(text, Source(rule), s.role, 0)
 				return err
 			}))
 		}

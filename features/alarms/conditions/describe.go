@@ -7,14 +7,10 @@ import (
 	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/fields"
-	"github.com/gemello/gemello/windows"
 )
 
 // Describe returns a normalized rule as a resource.
 func Describe(rule alarm.Rule) *resource.Resource {
-	if rule.PinnedRules == int(windows.NewestRules) {
-		rule.PinnedRules = 0
-	}
 	return &resource.Resource{
 		Ref: resource.Alarm.Named(rule.Name), YAML: resource.FlatYAML(rule, alarm.Rule{Severity: alarm.Warning}),
 		Uses: func() resource.Uses { return resource.Uses{Reads: readsOf(rule)} },
@@ -23,7 +19,7 @@ func Describe(rule alarm.Rule) *resource.Resource {
 
 func readsOf(rule alarm.Rule) []resource.Link {
 	reads := []resource.Link{{Ref: resource.Topic.Named(Source(rule)), Devices: rule.Devices, Key: "topic"}}
-	if c, err := Compile(rule, windows.NewestRules); err == nil {
+	if c, err := Compile(rule); err == nil {
 		for _, x := range c.expressions() {
 			at := resource.Link{Devices: rule.Devices, Key: strings.ReplaceAll(x.flag, "-", "_")}
 			for _, read := range fields.Links(x.text, []*sql.Query{x.Query}, at) {

@@ -209,10 +209,8 @@ func TestSyncTakesNewVersionsAndReportsRulesThatCannotRun(t *testing.T) {
 	r := newRig(t, alarm.Rule{When: "t > 30"})
 	r.send("a", "?")
 	r.set(alarm.Stored{Rule: alarm.Rule{Name: "broken", When: "t >"}})
-	r.set(alarm.Stored{Rule: alarm.Rule{Name: "newer", When: "t > 1"}, SQLRules: uint32(windows.NewestRules) + 1})
-	if !strings.Contains(r.Problems("broken").Fatal, "cannot run") || !strings.Contains(r.Problems("newer").Fatal, "newer version") ||
-		r.Problems("r0").Skipped != 1 {
-		t.Errorf("%+v, %+v, %+v", r.Problems("broken"), r.Problems("newer"), r.Problems("r0"))
+	if !strings.Contains(r.Problems("broken").Fatal, "cannot run") || r.Problems("r0").Skipped != 1 {
+		t.Errorf("%+v, %+v", r.Problems("broken"), r.Problems("r0"))
 	}
 	r.set(alarm.Stored{Rule: alarm.Rule{Name: "r0", When: "h > 5"}, Created: t0, Applied: t0.Add(time.Second)})
 	r.expect("a", `{"t":31,"h":5}`, "")

@@ -6,7 +6,6 @@ import (
 
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/sql"
-	"github.com/gemello/gemello/windows"
 )
 
 // Field is a field of the payload that the conditions of a rule read.
@@ -19,7 +18,7 @@ type Field struct {
 // Fields returns the fields that the conditions of a rule read, in the order of their appearance. A rule
 // that cannot be compiled has none.
 func Fields(rule alarm.Rule) (fields []Field) {
-	c, err := Compile(rule, windows.NewestRules)
+	c, err := Compile(rule)
 	if err != nil {
 		return nil
 	}

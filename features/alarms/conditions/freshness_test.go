@@ -25,10 +25,10 @@ func steadily(lag int) (messages []timedMessage) {
 }
 
 // lacksData reports whether a rule has an active alarm and a lost device after some messages.
-func lacksData(rule alarm.Rule, rules windows.Rules, messages []timedMessage) (active, lost bool) {
+func lacksData(rule alarm.Rule, messages []timedMessage) (active, lost bool) {
 	start := windows.TickOf(t0)
 	tr := tracker.New(tracker.Options{})
-	tr.SetRule(alarm.Stored{Rule: rule, Created: t0, Applied: t0, SQLRules: uint32(rules)}, start)
+	tr.SetRule(alarm.Stored{Rule: rule, Created: t0, Applied: t0}, start)
 	e := NewEvaluator(tr, "")
 	e.Sync()
 
@@ -67,11 +67,8 @@ func TestAnOldReadingIsNoNewData(t *testing.T) {
 	} {
 		for _, timestampBy := range []string{"", "$time"} {
 			rule := alarm.Rule{Name: "r", When: "t > 8", NoData: "15s", Remember: "1h", TimestampBy: timestampBy}
-			if active, lost := lacksData(rule, windows.Rules7, c.messages); active != c.missing || lost != c.missing {
+			if active, lost := lacksData(rule, c.messages); active != c.missing || lost != c.missing {
 				t.Errorf("%s, by %q: the alarm is active: %t, and the device is lost: %t", name, timestampBy, active, lost)
-			}
-			if active, _ := lacksData(rule, windows.Rules6, c.messages); active && !c.messages[len(c.messages)-1].heartbeat {
-				t.Errorf("%s, by %q: a stored rule no longer goes by the arrival", name, timestampBy)
 			}
 		}
 	}
@@ -80,7 +77,7 @@ func TestAnOldReadingIsNoNewData(t *testing.T) {
 func TestARepeatDoesNotBringBackASilentDevice(t *testing.T) {
 	t.Parallel()
 	const twoDays = 48 * 3600
-	if _, lost := lacksData(alarm.Rule{Name: "r", When: "t > 8"}, windows.Rules7, []timedMessage{{1, 1, false}, {twoDays, 1, false}}); !lost {
+	if _, lost := lacksData(alarm.Rule{Name: "r", When: "t > 8"}, []timedMessage{{1, 1, false}, {twoDays, 1, false}}); !lost {
 		t.Error("the device counts as usable")
 	}
 }

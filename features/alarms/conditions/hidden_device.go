@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"github.com/gemello/gemello/device/alarm"
-	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/remark"
 )
 
@@ -12,7 +11,7 @@ import (
 func (e *Evaluator) planHiddenDevice(p *planner) {
 	e.hiddenID = nil
 	if e.topic == "" && len(e.watching) > 0 {
-		c, _ := Compile(alarm.Rule{Key: "payload.deviceId"}, windows.NewestRules) // the text is constant
+		c, _ := Compile(alarm.Rule{Key: "payload.deviceId"}) // the text is constant
 		e.hiddenID = p.derive(c.key)
 	}
 }

@@ -202,7 +202,7 @@ func (l latestFields) unfitSince(path []string) windows.Tick {
 
 // Strangers returns the devices among some rows that have latest values, but have never sent an input of a rule.
 func Strangers(rule alarm.Rule, rows []latest.Row) (ids []string) {
-	c, err := Compile(rule, windows.NewestRules)
+	c, err := Compile(rule)
 	if err != nil || c.when == nil {
 		return nil
 	}

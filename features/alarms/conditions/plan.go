@@ -57,7 +57,6 @@ type planner struct {
 
 type derivedID struct {
 	flag, text string
-	rules      windows.Rules
 }
 
 // Sync makes the evaluator run the rules that the tracker has now. It must be called after each change of
@@ -81,7 +80,7 @@ func (e *Evaluator) Sync() {
 		}
 	}
 	if e.deviceID = nil; e.topic != "" && len(e.watching) > 0 {
-		c, _ := Compile(alarm.Rule{Topic: e.topic}, windows.NewestRules) // only the constant default key
+		c, _ := Compile(alarm.Rule{Topic: e.topic}) // only the constant default key
 		e.deviceID = p.derive(c.key)
 	}
 	e.planHiddenDevice(p)
@@ -112,9 +111,7 @@ func compileRule(tracked *tracker.Rule) *rule {
 	r := &rule{tracked: tracked, applied: tracked.Applied, noData: tracked.NoData != ""}
 	r.maxAge = cmp.Or(windows.Ticks(tracked.Spans().NoData), tracker.TooOld)
 	var err error
-	if rules := windows.Rules(tracked.SQLRules); rules > windows.NewestRules {
-		r.problems.fatal = "the rule was applied by a newer version of gemello; upgrade this node, or apply the rule again"
-	} else if r.compiled, err = Compile(tracked.Rule, rules); err != nil {
+	if r.compiled, err = Compile(tracked.Rule); err != nil {
 		r.problems.fatal = "the rule cannot run: " + err.Error()
 	} else if when := r.compiled.when; when != nil {
 		r.covered = readsMessage(when)
@@ -161,7 +158,7 @@ func (p *planner) bind(b *bound) {
 func (p *planner) derive(x *expression) *derived {
 	var id derivedID
 	if x != nil {
-		id = derivedID{x.flag, x.text, x.Query.Rules}
+		id = derivedID{x.flag, x.text}
 	}
 	d := p.derived[id]
 	if d == nil {

@@ -80,7 +80,7 @@ func (l *lastingRemarks) forgetSeries() {
 // SeriesWarnings names the fields of a rule that have two series in the recent messages. selects reports whether
 // the rule selects a device, and is asked only about such a device. The sample may be nil.
 func SeriesWarnings(rule alarm.Rule, sample *fields.Sample, selects func(deviceID string) bool) []string {
-	c, err := Compile(rule, windows.NewestRules)
+	c, err := Compile(rule)
 	if err != nil || sample == nil || c.when == nil {
 		return nil
 	}

@@ -5,12 +5,11 @@ import (
 	"github.com/gemello/gemello/device/group/protect"
 	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/sql"
-	"github.com/gemello/gemello/windows"
 )
 
 // Tags compiles a stored rule, and returns the tags that the rule reads.
 func Tags(rule *alarm.Stored) (protect.Tags, error) {
-	c, err := Compile(rule.Rule, windows.Rules(rule.SQLRules))
+	c, err := Compile(rule.Rule)
 	if err != nil {
 		return nil, err
 	}

@@ -11,14 +11,13 @@ import (
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/sql"
-	"github.com/gemello/gemello/windows"
 )
 
 // TwinWarnings returns the reasons why a rule can raise no alarm for a sample of the fleet: it selects
 // none of the devices, or it reads a twin column that none of them has. It reads only as much of the
 // sample as it needs. An empty sample gives no warning.
 func TwinWarnings(rule alarm.Rule, sample iter.Seq[*device.Document]) []string {
-	c, err := Compile(rule, windows.NewestRules)
+	c, err := Compile(rule)
 	if err != nil || !c.NeedsTwins() {
 		return nil
 	}

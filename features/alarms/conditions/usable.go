@@ -51,7 +51,7 @@ func (e *Evaluator) verdictOn(r *rule, when tracker.Truth) coverage.Verdict {
 // timeOfMeasurement returns [tracker.Observation.Taken] for the current event, whose time for a rule is at.
 func (e *Evaluator) timeOfMeasurement(r *rule, at windows.Tick) windows.Tick {
 	switch {
-	case !r.noData || windows.Rules(r.tracked.SQLRules) < windows.Rules7:
+	case !r.noData:
 		return 0
 	case r.time != nil:
 		return at

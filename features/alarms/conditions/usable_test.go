@@ -38,7 +38,7 @@ func TestWhichMessagesGiveARuleUsableValues(t *testing.T) {
 		start := 1000 * windows.Hour
 		tr := tracker.New(tracker.Options{})
 		rule := alarm.Rule{Name: "r", When: c.when, Remember: c.remember, NoData: "5s"}
-		tr.SetRule(alarm.Stored{Rule: rule, Created: start.Time(), Applied: start.Time(), SQLRules: uint32(windows.NewestRules)}, start)
+		tr.SetRule(alarm.Stored{Rule: rule, Created: start.Time(), Applied: start.Time()}, start)
 		e := NewEvaluator(tr, "")
 		e.Sync()
 		for i, body := 0, c.first; i < 10; i, body = i+1, c.later {
@@ -72,7 +72,7 @@ func TestARememberedMeasurementDoesNotHideARenamedField(t *testing.T) {
 		now := 1000 * windows.Hour
 		tr := tracker.New(tracker.Options{})
 		rule := alarm.Rule{Name: "r", When: c.when, Remember: "forever"}
-		tr.SetRule(alarm.Stored{Rule: rule, Created: now.Time(), Applied: now.Time(), SQLRules: uint32(windows.NewestRules)}, now)
+		tr.SetRule(alarm.Stored{Rule: rule, Created: now.Time(), Applied: now.Time()}, now)
 		e := NewEvaluator(tr, "")
 		e.Sync()
 		for i, body := 0, `{"t":4,"setpoint":8,"door":false}`; i <= 20; i, body = i+1, c.later[i%len(c.later)] {
@@ -91,7 +91,7 @@ func TestARuleStartsFromTheNewestSpellingOfAField(t *testing.T) {
 	start := 1000 * windows.Hour
 	tr := tracker.New(tracker.Options{})
 	rule := alarm.Rule{Name: "r", When: "t > 8 AND Door", Remember: alarm.Forever}
-	tr.SetRule(alarm.Stored{Rule: rule, Created: start.Time(), Applied: start.Time(), SQLRules: uint32(windows.NewestRules)}, start)
+	tr.SetRule(alarm.Stored{Rule: rule, Created: start.Time(), Applied: start.Time()}, start)
 	e := NewEvaluator(tr, "")
 	e.Sync()
 	row := latest.Row{Ref: device.Ref{Device: "a"}}

@@ -10,7 +10,6 @@ import (
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/fields"
 	"github.com/gemello/gemello/sql/syntax"
-	"github.com/gemello/gemello/windows"
 )
 
 // maxWarnings limits the warnings about one rule.
@@ -20,7 +19,7 @@ const maxWarnings = 10
 // no recent record has. Each warning starts with the name of its setting. The sample has recent
 // records of the rule's [Source], and is nil if none are known.
 func Warnings(rule alarm.Rule, sample *fields.Sample) []string {
-	c, err := Compile(rule, windows.NewestRules)
+	c, err := Compile(rule)
 	if err != nil {
 		return nil
 	}

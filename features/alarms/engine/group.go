@@ -21,8 +21,8 @@ type View struct {
 // In returns the view of a group, or of all alarms if g is nil.
 func (e *Engine) In(g *group.Group) View { return View{e, g.String()} }
 
-// groupOp precedes the operation of a request with a group on its way to another node. An earlier build
-// would ignore the group, but refuses an unknown operation.
+// groupOp precedes the operation of a request with a group on its way to another node. Release 0.7
+// sends and expects it.
 const groupOp = "group-"
 
 func (q request) toWire() request {

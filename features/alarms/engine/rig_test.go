@@ -19,7 +19,6 @@ import (
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/logtest"
-	"github.com/gemello/gemello/windows"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -139,7 +138,7 @@ func (r *rig) applyAt(rule alarm.Rule, at time.Time) {
 	r.Helper()
 	rule, err := conditions.Check(rule)
 	r.must(err)
-	s := alarm.Stored{Rule: rule, Created: at, Applied: at, SQLRules: uint32(windows.NewestRules)}
+	s := alarm.Stored{Rule: rule, Created: at, Applied: at}
 	topic := rule.Topic
 	if topic == "" {
 		topic = deviceLog

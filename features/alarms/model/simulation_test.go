@@ -177,7 +177,7 @@ func (s *simulation) sender(id string) conditions.Sender {
 // store changes a rule as the admin API does.
 func (s *simulation) store(step Step) {
 	at := step.At.Time()
-	c := change{step, alarm.Stored{Created: at, Applied: at, SQLRules: uint32(windows.NewestRules)}}
+	c := change{step, alarm.Stored{Created: at, Applied: at}}
 	for _, records := range s.log {
 		c.stored.Start = append(c.stored.Start, int64(len(records)))
 	}

@@ -18,8 +18,6 @@ import (
 type Options struct {
 	// Rule is a rule that conditions.Check has returned.
 	Rule alarm.Rule
-	// SQLRules is the version of the SQL rules for the rule's expressions. 0 means the newest.
-	SQLRules windows.Rules
 	// MaxBytes limits the memory for alarms, and separately that for twins. 0 means no limit.
 	MaxBytes int64
 	// MaxEvents limits Result.Events, and MaxEventBytes limits their texts. 0 means no limit.
@@ -69,7 +67,7 @@ const advanceEvery = 1 << 16
 
 // New returns a replay that has not started.
 func New(o Options) (*Replay, error) {
-	compiled, err := conditions.Compile(o.Rule, o.SQLRules.OrNewest())
+	compiled, err := conditions.Compile(o.Rule)
 	if err != nil {
 		return nil, err
 	}
@@ -82,7 +80,7 @@ func New(o Options) (*Replay, error) {
 
 // Start applies the rule at a time.
 func (r *Replay) Start(at windows.Tick) {
-	r.tracker.SetRule(alarm.Stored{Rule: r.o.Rule, Created: at.Time(), Applied: at.Time(), SQLRules: uint32(r.o.SQLRules.OrNewest())}, at)
+	r.tracker.SetRule(alarm.Stored{Rule: r.o.Rule, Created: at.Time(), Applied: at.Time()}, at)
 	r.rule = r.tracker.Rule(r.o.Rule.Name)
 	r.evaluator.Sync()
 	r.planTwins()

@@ -16,7 +16,6 @@ import (
 	"github.com/gemello/gemello/features/alarms/conditions"
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/windows"
 )
 
 // The results of applying a rule.
@@ -58,26 +57,14 @@ func (r *Registry) Apply(ctx context.Context, rule alarm.Rule, how How) (Applied
 	if err := r.checkTopic(&rule); err != nil {
 		return Applied{}, err
 	}
-	version, err := r.sqlRulesFor(&rule)
-	if err != nil {
-		return Applied{}, err
-	}
-	var tooNew error
-	if option := rule.NewestOption(); option != "" && r.o.UpgradedFully != nil {
-		tooNew = r.o.UpgradedFully("the option " + option + " of alarm rules")
-	} else if option := rule.NewOption(); option != "" {
-		tooNew = r.Upgraded("the option " + option + " of alarm rules")
-	}
 	values, _ := r.o.Settings.WithPrefix("")
-	out, entries, err := r.plan(ctx, values, &rule, version, nil, how)
+	out, entries, err := r.plan(ctx, values, &rule, nil, how)
 	switch {
 	case err != nil, len(entries) == 0:
-	case tooNew != nil && out.Result != Unchanged:
-		err = tooNew
 	case how.DryRun:
 		err = r.o.Ready(ctx)
 	default:
-		out, err = r.store(ctx, &rule, version, how)
+		out, err = r.store(ctx, &rule, how)
 	}
 	if err != nil {
 		return Applied{}, err
@@ -88,22 +75,6 @@ func (r *Registry) Apply(ctx context.Context, rule alarm.Rule, how How) (Applied
 		out.Warnings = append(out.Warnings, r.o.Advise(ctx, rule)...)
 	}
 	return out, nil
-}
-
-// sqlRulesFor returns the version of the SQL rules that new expressions get. During a rolling upgrade
-// that is the previous version, because a node of the previous release may evaluate the alarm rule.
-func (r *Registry) sqlRulesFor(rule *alarm.Rule) (windows.Rules, error) {
-	values, _ := r.o.Settings.WithPrefix(settings.Rules)
-	ofHub, err := settings.RulesOf(values[settings.Rules])
-	if err != nil {
-		return 0, err
-	}
-	version := max(windows.Rules(ofHub), windows.Rules4) // every release with alarms knows version 4
-	if rule.PinnedRules > int(version) {
-		return 0, refusef("sql-rules", "the hub still uses version %d of the SQL rules; finish the upgrade of its nodes first", version)
-	}
-	_, err = conditions.Compile(*rule, version)
-	return version, err
 }
 
 func refusef(flag, format string, args ...any) error {
@@ -146,12 +117,12 @@ func (r *Registry) start(ctx context.Context, rule *alarm.Rule) ([]int64, error)
 }
 
 // plan compares a rule with the settings. It returns what storing the rule would do, and the entries that do it.
-func (r *Registry) plan(ctx context.Context, values map[string][]byte, rule *alarm.Rule, version windows.Rules, start []int64, how How) (Applied, []settings.Entry, error) {
+func (r *Registry) plan(ctx context.Context, values map[string][]byte, rule *alarm.Rule, start []int64, how How) (Applied, []settings.Entry, error) {
 	var old *alarm.Stored
 	if stored, err := decode(rule.Name, values[settings.AlarmRule+rule.Name]); err == nil {
 		old = &stored
 	}
-	next := nextVersion(old, rule, version, start, r.o.Now())
+	next := nextVersion(old, rule, start, r.o.Now())
 	if how.Mute > 0 {
 		next.MutedUntil = next.Applied.Add(how.Mute)
 	}
@@ -194,7 +165,7 @@ func (r *Registry) checkSinks(ctx context.Context, values map[string][]byte, rul
 
 // store writes a rule. It plans again within the transaction, because another node may have changed
 // the rule or deleted a sink in the meantime.
-func (r *Registry) store(ctx context.Context, rule *alarm.Rule, version windows.Rules, how How) (out Applied, err error) {
+func (r *Registry) store(ctx context.Context, rule *alarm.Rule, how How) (out Applied, err error) {
 	done, err := r.o.Prepare(ctx, *rule)
 	if err != nil {
 		return out, err
@@ -205,26 +176,22 @@ func (r *Registry) store(ctx context.Context, rule *alarm.Rule, version windows.
 		return out, err
 	}
 	err = r.o.Settings.Transact(ctx, func(values map[string][]byte) (entries []settings.Entry, err error) {
-		out, entries, err = r.plan(ctx, values, rule, version, start, how)
+		out, entries, err = r.plan(ctx, values, rule, start, how)
 		return entries, err
 	})
 	return out, err
 }
 
 // nextVersion returns the stored form of a rule that replaces old, which is nil for a new rule.
-func nextVersion(old *alarm.Stored, rule *alarm.Rule, version windows.Rules, start []int64, now time.Time) *alarm.Stored {
+func nextVersion(old *alarm.Stored, rule *alarm.Rule, start []int64, now time.Time) *alarm.Stored {
 	now = now.UTC().Truncate(time.Microsecond)
-	s := &alarm.Stored{Rule: *rule, Created: now, Applied: now, Start: start, SQLRules: cmp.Or(uint32(rule.PinnedRules), uint32(version))}
-	s.PinnedRules = 0
+	s := &alarm.Stored{Rule: *rule, Created: now, Applied: now, Start: start, SQLRules: sqlRules}
 	if old == nil {
 		return s
 	}
 	s.Created = old.Created
 	if !now.After(old.Applied) {
 		s.Applied = old.Applied.Add(time.Microsecond)
-	}
-	if rule.PinnedRules == 0 && old.When == rule.When && old.Clear == rule.Clear && old.Key == rule.Key && old.TimestampBy == rule.TimestampBy {
-		s.SQLRules = old.SQLRules // another severity must not change what the conditions mean
 	}
 	return s
 }

@@ -49,9 +49,6 @@ func Compare(old, next *alarm.Stored) []Change {
 			changes = append(changes, Change{Option: o.Name, From: before[i].Value, To: o.Value})
 		}
 	}
-	if old.SQLRules != next.SQLRules {
-		changes = append(changes, Change{Option: "sqlRules", From: fmt.Sprint(old.SQLRules), To: fmt.Sprint(next.SQLRules)})
-	}
 	return changes
 }
 

@@ -41,11 +41,6 @@ type Options struct {
 	EventsTopic func() string
 	// Ready returns why the hub cannot run rules yet, or nil. It changes nothing.
 	Ready func(context.Context) error
-	// Upgraded returns an error about what while a node may lack the options of [alarm.Rule.NewOption]. If
-	// Upgraded is nil, all nodes have them.
-	Upgraded func(what string) error
-	// UpgradedFully is like Upgraded for the options of [alarm.Rule.NewestOption].
-	UpgradedFully func(what string) error
 	// Prepare creates what a rule needs before the rule is stored. Apply calls done afterwards.
 	Prepare func(context.Context, alarm.Rule) (done func(), err error)
 	// Advise returns warnings about a valid rule, such as a field that no recent message has.
@@ -72,14 +67,6 @@ func (r *Registry) Broken() map[string]error { return r.view.Get().broken }
 
 // CatchUp returns when this node knows all changes that other nodes have made so far.
 func (r *Registry) CatchUp(ctx context.Context) error { return r.o.Settings.CatchUp(ctx) }
-
-// Upgraded returns an error about what while a node may run the first release with alarms.
-func (r *Registry) Upgraded(what string) error {
-	if r.o.Upgraded == nil {
-		return nil
-	}
-	return r.o.Upgraded(what)
-}
 
 // Sinks returns the names that a rule can have in Notify.
 func (r *Registry) Sinks() []string { return r.o.Sinks() }

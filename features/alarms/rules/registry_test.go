@@ -13,8 +13,8 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/windows"
 )
 
 // rig is a registry whose settings are in memory.
@@ -23,7 +23,6 @@ type rig struct {
 	t        *testing.T
 	values   map[string][]byte
 	version  uint64
-	sqlRules uint32
 	audited  []string
 	now      time.Time
 	ends     map[string]map[int32]int64
@@ -36,7 +35,7 @@ type rig struct {
 func newRig(t *testing.T) *rig {
 	g := &rig{
 		t: t, values: map[string][]byte{}, now: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC), sinks: []string{"ops", "pager"}, beforeChange: func() {},
-		ends: map[string]map[int32]int64{"h.device-log": {0: 7, 1: 0}, "sites": {0: 3}}, sqlRules: uint32(windows.NewestRules),
+		ends: map[string]map[int32]int64{"h.device-log": {0: 7, 1: 0}, "sites": {0: 3}},
 	}
 	g.Registry = New(Options{
 		Settings: memory{g}, Hub: "h", Now: func() time.Time { return g.now },
@@ -59,10 +58,7 @@ type memory struct{ *rig }
 func (m memory) Version() uint64               { return m.version }
 func (m memory) CatchUp(context.Context) error { return nil }
 
-func (m memory) WithPrefix(prefix string) (map[string][]byte, uint64) {
-	if prefix == settings.Rules {
-		return map[string][]byte{prefix: settings.RulesEntry(m.sqlRules).Value}, m.version
-	}
+func (m memory) WithPrefix(string) (map[string][]byte, uint64) {
 	return maps.Clone(m.values), m.version
 }
 
@@ -100,26 +96,6 @@ func TestTheBytesOfAStoredRule(t *testing.T) {
 	if got := string(g.values["alarm-rule/too-hot"]); got != want {
 		t.Errorf("stored %s\nwant   %s", got, want)
 	}
-}
-
-func TestNewOptionsWaitUntilAllNodesAreUpgraded(t *testing.T) {
-	g, errOldNode := newRig(t), errors.New("a node is old")
-	stored := alarm.Rule{Name: "stored", When: "x > 1", Remember: "1h"}
-	g.apply(stored, Created)
-	g.o.Upgraded = func(what string) error { return fmt.Errorf("%s: %w", what, errOldNode) }
-	for flag, rule := range map[string]alarm.Rule{
-		"remember": {Remember: "1h"}, "clear-for": {ClearFor: "1m"}, "clear-after": {ClearAfter: "1m"},
-		"remind": {Remind: "1h", Notify: []string{"ops"}}, "escalate": {Escalate: "1h=ops"},
-	} {
-		rule.Name, rule.When = "r", "x > 1"
-		for _, how := range []How{{}, {DryRun: true}} {
-			if _, err := g.Apply(t.Context(), rule, how); !errors.Is(err, errOldNode) || !strings.Contains(err.Error(), flag) {
-				t.Errorf("%s, %+v: %v", flag, how, err)
-			}
-		}
-	}
-	g.apply(stored, Unchanged) // a node applies its configuration file at each start
-	g.apply(alarm.Rule{Name: "r", When: "x > 1"}, Created)
 }
 
 func TestTheLifeOfARule(t *testing.T) {
@@ -167,35 +143,16 @@ func TestAMuteIsStoredWithItsVersionOnly(t *testing.T) {
 	}
 }
 
-func TestOnlyANewExpressionGetsTheNewestSQLRules(t *testing.T) {
-	old := &alarm.Stored{Rule: alarm.Rule{When: "x > 1"}, SQLRules: 3}
-	if s := nextVersion(old, &alarm.Rule{When: "x > 1", Severity: alarm.Major}, windows.NewestRules, nil, time.Now()); s.SQLRules != 3 {
-		t.Errorf("another severity has the SQL rules %d", s.SQLRules)
-	}
-	if s := nextVersion(old, &alarm.Rule{When: "x > 2"}, windows.NewestRules, nil, time.Now()); s.SQLRules <= 3 {
-		t.Errorf("another condition has the SQL rules %d", s.SQLRules)
-	}
-}
-
-func TestARuleGetsTheSQLRulesThatAllNodesKnow(t *testing.T) {
+func TestAStoredVersionOfTheSQLRulesIsIgnored(t *testing.T) {
+	const stored = `{"version":1,"name":"r","when":"x","severity":"warning",` +
+		`"created":"2026-01-01T00:00:00Z","applied":"2026-01-01T00:00:00Z","sqlRules":4}`
 	g := newRig(t)
-	for g.sqlRules = 4; g.sqlRules <= 5; g.sqlRules++ {
-		if _, s := g.apply(alarm.Rule{Name: fmt.Sprint("r", g.sqlRules), When: "x > 1"}, Created); s.SQLRules != g.sqlRules {
-			t.Errorf("a hub with version %d stored version %d", g.sqlRules, s.SQLRules)
-		}
-	}
-}
+	g.values[settings.AlarmRule+"r"] = []byte(stored)
+	g.version++
 
-func TestARuleCanPinItsSQLRules(t *testing.T) {
-	g := newRig(t)
-	for _, step := range []struct {
-		pinned int
-		result string
-		want   uint32
-	}{{4, Created, 4}, {4, Unchanged, 4}, {0, Unchanged, 4}, {5, Updated, 5}} {
-		if _, s := g.apply(alarm.Rule{Name: "r", When: "x > 1", PinnedRules: step.pinned}, step.result); s.SQLRules != step.want || s.PinnedRules != 0 {
-			t.Errorf("%+v has stored %+v", step, s)
-		}
+	_, s := g.apply(alarm.Rule{Name: "r", When: "x"}, Unchanged)
+	if got := string(g.values[settings.AlarmRule+"r"]); got != stored || ETag(&s) != resource.Sum([]byte(stored)) {
+		t.Errorf("the rule has become %s, with the ETag %s", got, ETag(&s))
 	}
 }
 
@@ -219,7 +176,7 @@ func TestRefusedRules(t *testing.T) {
 	if _, err := g.Apply(t.Context(), alarm.Rule{Name: "r", When: "x > 1", Notify: []string{"ops"}}, How{}); !errors.Is(err, device.ErrArgument) {
 		t.Errorf("a rule whose sink was deleted at the same time: %v", err)
 	}
-	g.notReady = errors.New("upgrade")
+	g.notReady = errors.New("the topic is taken")
 	for _, how := range []How{{}, {DryRun: true}} {
 		if _, err := g.Apply(t.Context(), alarm.Rule{Name: "r", When: "x > 1"}, how); !errors.Is(err, g.notReady) {
 			t.Errorf("%+v on a hub that is not ready: %v", how, err)
@@ -271,7 +228,7 @@ func TestOnlyARuleWithANewOptionNeedsVersion2(t *testing.T) {
 		`{"version":2,"name":"r","silent":"1h","escalate":"1m=ops","created"`: {Name: "r", Silent: "1h", Escalate: "1m=ops"},
 	} {
 		value, _ := encode(&alarm.Stored{Rule: rule})
-		if again, err := decode("r", value); err != nil || !strings.HasPrefix(string(value), want) || again.NewOption() != rule.NewOption() {
+		if again, err := decode("r", value); err != nil || !strings.HasPrefix(string(value), want) || versionOf(&again.Rule) != versionOf(&rule) {
 			t.Errorf("got %s, %v", value, err)
 		}
 	}

@@ -12,12 +12,16 @@ import (
 	"github.com/gemello/gemello/features/alarms/conditions"
 )
 
-// The versions of the stored form. A rule gets the oldest version that has all of its options.
+// The versions of the stored form. A rule gets the oldest version that has all of its options, because the
+// version is part of its ETag.
 const (
 	version1 = 1
-	version2 = 2 // adds the options of [alarm.Rule.NewOption]
-	version3 = 3 // adds the options of [alarm.Rule.NewestOption]
+	version2 = 2 // adds remember, clear-for, clear-after, remind and escalate
+	version3 = 3 // adds no-data, and remember forever
 )
+
+// sqlRules is [alarm.Stored.SQLRules] of a new or changed rule.
+const sqlRules = 7
 
 // record is the value of a rule's setting.
 type record struct {
@@ -26,13 +30,17 @@ type record struct {
 }
 
 func encode(s *alarm.Stored) ([]byte, error) {
-	r := record{Version: version1, Stored: *s}
-	if s.NewestOption() != "" {
-		r.Version = version3
-	} else if s.NewOption() != "" {
-		r.Version = version2
+	return json.Marshal(record{Version: versionOf(&s.Rule), Stored: *s})
+}
+
+func versionOf(r *alarm.Rule) int {
+	switch {
+	case r.NoData != "", r.Remember == alarm.Forever:
+		return version3
+	case r.Remember != "", r.ClearFor != "", r.ClearAfter != "", r.Remind != "", r.Escalate != "":
+		return version2
 	}
-	return json.Marshal(r)
+	return version1
 }
 
 func decode(name string, value []byte) (alarm.Stored, error) {
@@ -61,9 +69,7 @@ func collection(r *Registry) *settings.Collection[alarm.Stored] {
 		Encode: func(s alarm.Stored) ([]byte, error) { return encode(&s) },
 		Same:   func(old, next alarm.Stored) bool { return len(Compare(&old, &next)) == 0 },
 		Describe: func(s alarm.Stored) *resource.Resource {
-			rule := s.Rule
-			rule.PinnedRules = int(s.SQLRules)
-			described := conditions.Describe(rule)
+			described := conditions.Describe(s.Rule)
 			described.ETag = ETag(&s)
 			return described
 		},

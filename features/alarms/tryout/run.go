@@ -52,7 +52,7 @@ type dryRun struct {
 
 // run tries a rule that conditions.Check has returned.
 func run(ctx context.Context, rule alarm.Rule, span pastsql.Range, place pastsql.Place, from *Options) (*Response, error) {
-	compiled, err := conditions.Compile(rule, windows.NewestRules)
+	compiled, err := conditions.Compile(rule)
 	if err != nil {
 		return nil, err
 	}

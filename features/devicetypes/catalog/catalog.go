@@ -1,7 +1,6 @@
 package catalog
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"fmt"
@@ -15,10 +14,8 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/devicetypes/definition"
-	"github.com/gemello/gemello/features/devicetypes/driver"
 	"github.com/gemello/gemello/features/devicetypes/typefile"
 	"github.com/gemello/gemello/internal/users"
-	"github.com/gemello/gemello/windows"
 )
 
 // Prefix begins the key of a type's setting, and is followed by the type's name.
@@ -95,11 +92,11 @@ func collection() *settings.Collection[*Entry] {
 		Decode: func(name string, value []byte) (*Entry, error) { return decode(name, value), nil },
 		Encode: func(e *Entry) ([]byte, error) { return e.value, nil },
 		Same: func(old, next *Entry) bool {
-			a, b := typefile.Describe(old.Type, old.SQLRules), typefile.Describe(next.Type, cmp.Or(next.Rules, old.SQLRules))
+			a, b := typefile.Describe(old.Type), typefile.Describe(next.Type)
 			return old.Err == nil && b.Problem == "" && a.YAML == b.YAML && slices.Equal(a.Files, b.Files)
 		},
 		Describe: func(e *Entry) *resource.Resource {
-			r := typefile.Describe(e.Type, e.SQLRules)
+			r := typefile.Describe(e.Type)
 			r.ETag = e.ETag
 			if e.Err != nil {
 				r.Problem = e.Err.Error()
@@ -112,23 +109,9 @@ func collection() *settings.Collection[*Entry] {
 // Source lists the types as resources.
 func (c *Catalog) Source() resource.Source { return collection().Source(c.settings, users.ReadHub) }
 
-// sqlRules returns the version for a changed type. During a rolling upgrade that is not the newest version,
-// because the earlier nodes could not use such a type. All nodes with types know windows.Rules5.
-func (c *Catalog) sqlRules() windows.Rules {
-	values, _ := c.settings.WithPrefix(settings.Rules)
-	version, _ := settings.RulesOf(values[settings.Rules]) // a node does not start with this error
-	return max(windows.Rules(version), windows.Rules5)
-}
-
 // Put stores a type that compiles. It returns what it has done, and the type that was stored before, or nil.
 func (c *Catalog) Put(ctx context.Context, t *definition.Type, by device.Audit) (effect *resource.Effect, old *Entry, err error) {
-	if t.Rules > c.sqlRules() {
-		return nil, nil, fmt.Errorf("%w: not all nodes know version %d of the SQL rules; finish the upgrade, or remove sql_rules", rest.ErrConflict, t.Rules)
-	}
-	if t.Rules == 0 && c.sqlRules() < windows.Rules7 && readsTopic(t) {
-		return nil, nil, fmt.Errorf("%w: a driver can read the topic only when all nodes know version 7 of the SQL rules; finish the upgrade", rest.ErrConflict)
-	}
-	stored := Stored{Version: formatVersion, ETag: rand.Text()[:16], Updated: c.now().UTC().Truncate(time.Millisecond), SQLRules: cmp.Or(t.Rules, c.sqlRules()), Type: *t}
+	stored := Stored{Version: formatVersion, ETag: rand.Text()[:16], Updated: c.now().UTC().Truncate(time.Millisecond), Type: *t}
 	if len(rest.Marshal(stored)) > definition.MaxBytes {
 		return nil, nil, fmt.Errorf("%w: the type has more than %d KiB with its decoders; split it into several types", device.ErrArgument, definition.MaxBytes>>10)
 	}
@@ -141,11 +124,6 @@ func (c *Catalog) Put(ctx context.Context, t *definition.Type, by device.Audit) 
 	})
 	c.Refresh()
 	return effect, old, err
-}
-
-func readsTopic(t *definition.Type) bool {
-	compiled, err := driver.Compile(t, windows.Rules7)
-	return err == nil && compiled.ReadsTopic()
 }
 
 // Delete removes a type.

@@ -16,7 +16,6 @@ import (
 	"github.com/gemello/gemello/features/devicetypes/definition"
 	"github.com/gemello/gemello/features/devicetypes/driver"
 	"github.com/gemello/gemello/internal/duration"
-	"github.com/gemello/gemello/windows"
 )
 
 const formatVersion = 1
@@ -26,14 +25,12 @@ type Stored struct {
 	Version int       `json:"version"`
 	ETag    string    `json:"etag"`
 	Updated time.Time `json:"updated"`
-	// SQLRules keeps an upgrade from changing the meaning of the type's expressions. In JSON, it hides Type.Rules.
-	SQLRules windows.Rules `json:"sqlRules"`
 	definition.Type
 }
 
 // Tags returns the tags that decide how messages are read.
 func (s *Stored) Tags() (protect.Tags, error) {
-	t, err := driver.Compile(&s.Type, s.SQLRules)
+	t, err := driver.Compile(&s.Type)
 	if err != nil {
 		return nil, err
 	}
@@ -52,10 +49,10 @@ type Entry struct {
 
 func decode(name string, value []byte) *Entry {
 	e := &Entry{value: value}
-	if err := json.Unmarshal(value, &e.Stored); err != nil || e.Version != formatVersion || e.SQLRules > windows.NewestRules {
+	if err := json.Unmarshal(value, &e.Stored); err != nil || e.Version != formatVersion {
 		e.Stored = Stored{Type: definition.Type{Name: name}}
 		e.Err = fmt.Errorf("this version of gemello cannot read the type %s; upgrade the node, or delete the type", name)
-	} else if e.Compiled, err = driver.Compile(&e.Type, e.SQLRules); err != nil {
+	} else if e.Compiled, err = driver.Compile(&e.Type); err != nil {
 		e.Err = fmt.Errorf("cannot compile the type %s: %s; apply it again", name, err.Error())
 	}
 	return e

@@ -16,7 +16,6 @@ import (
 	"github.com/gemello/gemello/internal/spelling"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
-	"github.com/gemello/gemello/windows"
 )
 
 // The limits of a type.
@@ -57,8 +56,6 @@ func (t *Type) Normalize() error {
 		return Invalid([]string{"fields"}, "a type needs 1 to %d fields, such as 'temperature: {type: number}'", MaxFields)
 	case len(t.Drivers) > MaxDrivers:
 		return Invalid([]string{"drivers"}, "a type can have at most %d drivers; split it into several types", MaxDrivers)
-	case t.Rules != 0 && (t.Rules < windows.Rules5 || t.Rules > windows.NewestRules):
-		return Invalid([]string{"sql_rules"}, "a type can have the versions %d to %d; remove the key to get the newest", windows.Rules5, windows.NewestRules)
 	}
 	for i := range t.Fields {
 		f := &t.Fields[i]

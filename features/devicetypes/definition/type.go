@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/sql/pipeline"
-	"github.com/gemello/gemello/windows"
 )
 
 // Type is a kind of device.
@@ -18,8 +17,6 @@ type Type struct {
 	Priority int      `json:"priority,omitempty" yaml:"priority,omitempty"`
 	Fields   []Field  `json:"fields" yaml:"fields"`
 	Drivers  []Driver `json:"drivers,omitempty" yaml:"drivers,omitempty"`
-	// Rules asks for a version of the SQL rules. With 0, a new or changed type gets the hub's version.
-	Rules windows.Rules `json:"sqlRules,omitempty" yaml:"sql_rules,omitempty"`
 }
 
 // Kind is the data type of a field.

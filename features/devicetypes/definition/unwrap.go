@@ -49,16 +49,6 @@ func (d *Driver) IsSenML() bool {
 
 var senMLTime = regexp.MustCompile(`^t?$|\bbt\b`)
 
-// NeedsUpgrade reports whether the type has a setting that the first release with types would ignore.
-func (t *Type) NeedsUpgrade() bool {
-	if slices.ContainsFunc(t.Fields, func(f Field) bool { return f.StaleAfter != "" }) {
-		return true
-	}
-	return slices.ContainsFunc(t.Drivers, func(d Driver) bool {
-		return d.Envelope != "" || d.Each != "" || d.Pairs != nil || d.MaxAge != "" || d.Schema != "" || len(d.Write) > 0
-	})
-}
-
 // normalizeUnwrapping checks the settings envelope, each and pairs of the driver with an index.
 func (d *Driver) normalizeUnwrapping(i int) error {
 	d.Envelope, d.Each = Envelope(strings.ToLower(string(d.Envelope))), strings.TrimSpace(d.Each)

@@ -53,8 +53,8 @@ func (r *Reader) batch(dst device.Readings, c *compiled, s *sql.Scanner, b *unwr
 // fit replaces the batch's lines, and reports whether they fit. If whole is false, they have only the fields.
 func (x *batchReading) fit(dst device.Readings, whole bool) (device.Readings, bool) {
 	dst, ok := x.write(dst[:x.start], whole, nil)
-	if ok || !x.message.Corrections {
-		return dst, ok
+	if ok {
+		return dst, true
 	}
 
 	var shared device.Shared

@@ -17,7 +17,7 @@ func stored(t *testing.T, typeText string, m driver.Message) (objects, errors []
 	engine := script.NewEngine()
 	defer engine.Close()
 
-	m.Arrival, m.Marks = windows.TickOf(now), true
+	m.Arrival = windows.TickOf(now)
 	readings, _, _ := driver.NewReader(compile(t, typeText)).Read(nil, &m, engine)
 	if size := len(readings) + len(m.Body); size > 995_000 {
 		t.Errorf("the record has %d bytes", size)
@@ -47,7 +47,7 @@ const meter = "fields: {wh: integer}\ndrivers: [{each: r, time: t}]"
 func TestALargeBatchKeepsAllReadingsAndMembers(t *testing.T) {
 	t.Parallel()
 	for text, count := range map[int]int{0: 10_080, 2000: 2500} {
-		objects, errors := stored(t, meter, driver.Message{Body: log(text, count), Corrections: true})
+		objects, errors := stored(t, meter, driver.Message{Body: log(text, count)})
 		newest := `{"note":"` + strings.Repeat("x", text) + `","t":1792836000,"wh":0}`
 		if len(objects) != count || errors != nil || objects[count-1] != newest {
 			t.Errorf("%d readings beside %d bytes give %d readings and %v", count, text, len(objects), errors)
@@ -60,13 +60,10 @@ func TestEachFailureIsStored(t *testing.T) {
 	const conditional = "fields: {wh: integer}\ndrivers: [{when: v / 1 = 2}]"
 	for _, c := range []struct {
 		typeText, body string
-		earlierNodes   bool
 		readings       int
 		want           string
 	}{
 		{typeText: meter, body: string(log(100_000, 1000)), want: "too many events"},
-		{typeText: meter, body: string(log(0, 10_080)), earlierNodes: true, want: "finish the upgrade"},
-		{typeText: meter, body: string(log(1000, 2000)), earlierNodes: true, readings: 2000, want: "only the type's fields"},
 		{typeText: meter, body: `{"r":[` + strings.Repeat("1,", 30_000) + `1]}`, want: "do not fit"},
 		{typeText: meter, body: `{"log":[{"wh":1}]}`, readings: 1, want: "no array r"},
 		{typeText: meter, body: `{"r":[{"wh":1},7]}`, readings: 1, want: "expected '{'"},
@@ -75,7 +72,7 @@ func TestEachFailureIsStored(t *testing.T) {
 		{typeText: conditional, body: `{"v":"new"}`, readings: 1, want: "add a driver"},
 		{typeText: conditional, body: `{"status":"up"}`, readings: 1},
 	} {
-		objects, errors := stored(t, c.typeText, driver.Message{Body: []byte(c.body), Corrections: !c.earlierNodes})
+		objects, errors := stored(t, c.typeText, driver.Message{Body: []byte(c.body)})
 		isReported := len(errors) == 1 && strings.Contains(errors[0], c.want)
 		if len(objects) != c.readings || isReported != (c.want != "") {
 			t.Errorf("%.40s: %d readings and %.300v, want %d and %q", c.body, len(objects), errors, c.readings, c.want)
@@ -97,7 +94,6 @@ func TestAPresentValueBesideALogIsAReading(t *testing.T) {
 		{`{"at":1792836000,"t":4,"log":[{"at":1792836000,"t":4,"rssi":1}]}`, `1 {"at":1792836000,"rssi":1,"t":4}@10-24T10:00:00`},
 		{`{"t":30,"log":[{"at":1792836000}]}`, `1 {"at":1792836000,"t":30}@10-24T10:00:00`},
 	})
-	check(t, "sql_rules: 6\n"+logger, [][2]string{{`{"t":30,"log":[{"at":1792836000,"t":4}]}`, `1 {"at":1792836000,"t":4}@10-24T10:00:00`}})
 
 	check(t, "fields: {t: integer, fw: text}\ndrivers: [{each: log, select: {t: raw * scale}}]", [][2]string{
 		{`{"raw":3,"scale":2,"log":[{"raw":1}]}`, `1 {"raw":1,"scale":2,"t":2} {"raw":3,"scale":2,"t":6}`},
@@ -119,7 +115,6 @@ func TestExpressionsAndPairsReadTheTopic(t *testing.T) {
 		{relay, "r/switch:1", `{"v":5}`, `{"v":5,"b":5}`},
 		{relay, "r/switch:1", `{"v":5,"topic":"own:0"}`, `{"v":5,"topic":"own:0","a":5}`},
 		{relay, "r/switch:1", " { } ", `{}`},
-		{"sql_rules: 6\n" + relay, "r/switch:1", `{"v":5}`, `{"v":5}`},
 		{"fields: {from: text}\ndrivers: [{select: {from: topic}}]", "a/b", `{}`, `{"from":"a/b"}`},
 		{victron, "N/c0/battery/Soc", `{"value":81}`, `{"battery/Soc":81,"soc":81}`},
 		{victron, "N/c0/grid/Power", `{"value":5}`, `{"grid/Power":5}`},

@@ -29,7 +29,6 @@ type Type struct {
 	// Warnings describe expressions that are valid but probably mistakes.
 	Warnings []string
 
-	rules   windows.Rules
 	drivers []*compiled
 	writers []writer // by driver
 	// conditions has the drivers' conditions. Only the last driver can be without one.
@@ -65,7 +64,7 @@ type compiled struct {
 	takesFrames bool
 	mayUnwrap   bool            // the decoder may be written for messages that only resemble uplinks
 	reads       map[string]bool // the members that the sources read, in lower case
-	// From windows.Rules7 on, expressions and pairs can read the topic, and each keeps present values.
+	// Expressions and pairs can read the topic, and each keeps present values.
 	readsTopic, namesByTopic bool
 	present                  *unwrap.Present
 	// sources has one element for each field, and a last one for the time.
@@ -88,10 +87,9 @@ type member struct {
 	sources []int // that read the member
 }
 
-// Compile compiles a normalized type with a version of the SQL rules, where 0 is the newest. It does not
-// load decoders. An error is a [*definition.Error].
-func Compile(d *definition.Type, rules windows.Rules) (*Type, error) {
-	t := &Type{Type: d, rules: rules}
+// Compile compiles a normalized type. It does not load decoders. An error is a [*definition.Error].
+func Compile(d *definition.Type) (*Type, error) {
+	t := &Type{Type: d}
 	var err error
 	if t.Selector, err = twins.ParseSelector(d.Devices); err != nil {
 		return nil, &definition.Error{Path: []string{"devices"}, Err: err}
@@ -126,7 +124,7 @@ func (t *Type) newDriver() *compiled {
 
 func (t *Type) addDriver(i int, d *definition.Driver) error {
 	c, settings := t.newDriver(), d.Payload()
-	c.Driver, settings.DecoderRules = d, t.rules
+	c.Driver = d
 	if c.format, c.hasTime = payload.NewFormat(settings), d.Time != "" && !d.IsSenML(); c.format.Err() != nil {
 		key := "proto"
 		if d.Schema != "" {
@@ -172,9 +170,7 @@ func (t *Type) addDriver(i int, d *definition.Driver) error {
 			return err
 		}
 	}
-	if err := t.addUnwrapping(i, c); err != nil {
-		return err
-	}
+	t.addUnwrapping(c)
 	t.addTwinPaths(&c.expressions)
 	t.drivers = append(t.drivers, c)
 	return nil
@@ -209,7 +205,7 @@ func (t *Type) takeExpression(c *compiled, source int, text string, path []strin
 		c.sources[source].reads = append(c.sources[source].reads, first, strings.ToLower(operand.Text))
 	}
 
-	readsTopic := t.rules.OrNewest() >= windows.Rules7 && slices.Contains(c.sources[source].reads, definition.TopicName)
+	readsTopic := slices.Contains(c.sources[source].reads, definition.TopicName)
 	c.readsTopic = c.readsTopic || readsTopic
 	if name := x.Member(); name != "" && !readsTopic {
 		c.takeMember(source, name)
@@ -221,7 +217,7 @@ func (t *Type) takeExpression(c *compiled, source int, text string, path []strin
 }
 
 func (t *Type) compile(text string, role sql.Role, path []string) (*sql.Expression, error) {
-	x, err := sql.CompileExpression(text, sql.DevicesSource, role, t.rules)
+	x, err := sql.CompileExpression(text, sql.DevicesSource, role, 0)
 	if e, ok := errors.AsType[*syntax.Error](err); ok && e.Expected != "" {
 		return nil, definition.Invalid(path, "%s; expected %s", e.Msg, e.Expected)
 	} else if ok {
@@ -249,11 +245,6 @@ func (t *Type) ReadsMember(name string) bool {
 	return slices.ContainsFunc(t.drivers, func(c *compiled) bool { return c.reads[strings.ToLower(name)] })
 }
 
-// ReadsTopic reports whether a driver's expressions or pairs read the topic, which needs windows.Rules7.
-func (t *Type) ReadsTopic() bool {
-	return slices.ContainsFunc(t.drivers, func(c *compiled) bool { return c.readsTopic || c.namesByTopic })
-}
-
 // Tags returns the tags that decide how messages are read.
 func (t *Type) Tags() protect.Tags {
 	tags := t.Selector.Tags()
@@ -273,10 +264,10 @@ func Build(d *definition.Type, load func(*sql.UserFunction) error) (*Type, error
 	}
 	for i := range d.Drivers {
 		if code := d.Drivers[i].Decoder; code != "" {
-			if err := load(sql.NewDecoder(string(code), d.Rules.OrNewest())); err != nil {
+			if err := load(sql.NewDecoder(string(code), 0)); err != nil {
 				return nil, definition.Invalid(definition.InDriver(i, "decoder"), "cannot load the decoder: %w", err)
 			}
 		}
 	}
-	return Compile(d, d.Rules.OrNewest())
+	return Compile(d)
 }

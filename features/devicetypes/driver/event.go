@@ -64,15 +64,12 @@ func (r *Reader) event(dst device.Readings, c *compiled, s *sql.Scanner, text []
 	r.fields = r.object[members:]
 	r.line.hasValues = len(r.fields) > 0
 	r.line.time, r.line.badTime = r.time(c, s, r.line.hasValues && !r.line.isPresent)
-	reading := device.Reading{Time: r.line.time, JSON: append(bytes.TrimSuffix(r.object, []byte(",")), '}')}
-	if r.message.Marks && len(r.unfit) > 1 {
+	reading := device.Reading{Type: r.typeName, Time: r.line.time, JSON: append(bytes.TrimSuffix(r.object, []byte(",")), '}')}
+	if len(r.unfit) > 1 {
 		reading.Unfit = append(r.unfit[:len(r.unfit)-1], ']')
 	}
-	if r.message.Marks && r.line.hasValues {
+	if r.line.hasValues {
 		reading.FirstField = others + 1
-	}
-	if r.message.Corrections {
-		reading.Type = r.typeName
 	}
 	return dst.AppendReading(reading), nil
 }

@@ -28,11 +28,6 @@ type Message struct {
 	Twin []windows.Value
 	// Imported exempts the message from the driver's max_age.
 	Imported bool
-	// Marks adds [device.Reading.Unfit] and [device.Reading.FirstField], which earlier releases cannot read.
-	Marks bool
-	// Corrections adds [device.Reading.Type], and allows [device.Shared] and more than [sql.MaxEvents] readings.
-	// All of them need the gate of corrections.
-	Corrections bool
 }
 
 // Unread is the index of the driver for a message that no driver's condition selects.

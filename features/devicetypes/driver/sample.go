@@ -85,7 +85,7 @@ func (r *Reader) Try(s *Sample, now time.Time, functions sql.Functions) (Result,
 			}
 		}
 	})
-	m := &Message{Sender: device.ParseRef(s.Device), Bag: device.Bag(history.AppendBag(nil, properties)), Body: body, Arrival: windows.TickOf(now), Marks: true, Corrections: true}
+	m := &Message{Sender: device.ParseRef(s.Device), Bag: device.Bag(history.AppendBag(nil, properties)), Body: body, Arrival: windows.TickOf(now)}
 	for _, path := range r.t.TwinPaths {
 		m.Twin = append(m.Twin, memberAt(twin, path))
 	}

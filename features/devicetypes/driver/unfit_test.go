@@ -31,16 +31,9 @@ drivers:
 		`{"kind":"rain","v":null}`: `[0,{"kind":"rain","v":null}]`,
 		`[{"at":1792900002,"t":-127},{"at":1792900001,"t":1}]`: `[1792900001000,{"at":1792900001,"t":1.0},[],2] [1792900002000,{"at":1792900002},["t"]]`,
 	} {
-		m := &driver.Message{Body: []byte(body), Arrival: windows.TickOf(now), Marks: true}
+		m := &driver.Message{Body: []byte(body), Arrival: windows.TickOf(now)}
 		if got, _, _ := r.Read(nil, m, nil); strings.Join(strings.Fields(string(got)), " ") != want {
 			t.Errorf("%s gives %s, want %s", body, got, want)
-		}
-		m.Marks = false
-		got, _, _ := r.Read(nil, m, nil)
-		for line := range strings.Lines(string(got)) {
-			if !strings.HasSuffix(line, "}]\n") {
-				t.Errorf("%s gives %s, which an earlier release cannot read", body, line)
-			}
 		}
 	}
 }
@@ -79,14 +72,14 @@ func TestACaseHidesNoBrokenProbe(t *testing.T) {
 		{"CASE deviceId WHEN 'other' THEN tC END", `{"tC":5}`, false},
 	} {
 		r := driver.NewReader(compile(t, `fields: {f: number}`+"\n"+`drivers: [{select: {f: "`+c.expression+`"}}]`))
-		got, _, _ := r.Read(nil, &driver.Message{Body: []byte(c.body), Arrival: windows.TickOf(now), Marks: true}, nil)
+		got, _, _ := r.Read(nil, &driver.Message{Body: []byte(c.body), Arrival: windows.TickOf(now)}, nil)
 		if one, _ := got.Single(); one.IsUnfit("f") != c.unfit {
 			t.Errorf("%s of %s gives %s", c.expression, c.body, got)
 		}
 	}
 }
 
-func TestStaleAfterIsADurationThatNeedsAnUpgrade(t *testing.T) {
+func TestStaleAfterIsADuration(t *testing.T) {
 	t.Parallel()
 	for text, valid := range map[string]bool{"15m": true, "2d": true, "15": false, "0s": false, "-1m": false, "1500ms": false} {
 		got, err := typefile.Parse("t.yaml", []byte("devices: tags.a = 1\nfields: {t: {type: number, stale_after: "+text+"}}"), typefile.Options{})
@@ -99,8 +92,8 @@ func TestStaleAfterIsADurationThatNeedsAnUpgrade(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if exported, _ := typefile.Format(got.Type); !got.NeedsUpgrade() || !strings.Contains(string(exported), "stale_after: "+text) {
-			t.Errorf("%s needs no upgrade, or is exported as %s", text, exported)
+		if exported, _ := typefile.Format(got.Type); !strings.Contains(string(exported), "stale_after: "+text) {
+			t.Errorf("%s is exported as %s", text, exported)
 		}
 	}
 }

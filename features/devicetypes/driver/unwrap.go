@@ -7,7 +7,6 @@ import (
 	"github.com/gemello/gemello/features/devicetypes/unwrap"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/payload"
-	"github.com/gemello/gemello/windows"
 )
 
 // chooseInput decides once whether the driver with an index gets the frames of uplinks.
@@ -24,15 +23,8 @@ func (t *Type) chooseInput(i int, c *compiled) {
 	t.takesFrames = t.takesFrames || c.takesFrames
 }
 
-// addUnwrapping prepares what each and pairs do from windows.Rules7 on, for the driver with an index.
-func (t *Type) addUnwrapping(i int, c *compiled) error {
-	if t.rules.OrNewest() < windows.Rules7 {
-		if c.Pairs != nil && c.Pairs.Skip > 0 {
-			return definition.Invalid(definition.InDriver(i, "pairs"), "'skip' needs version 7 of the SQL rules; remove sql_rules")
-		}
-		return nil
-	}
-
+// addUnwrapping prepares what each and pairs do.
+func (t *Type) addUnwrapping(c *compiled) {
 	c.namesByTopic = c.Pairs != nil && c.Pairs.Name == definition.TopicName
 	if c.Each != "" {
 		c.present = &unwrap.Present{Pairs: c.Pairs}
@@ -40,7 +32,6 @@ func (t *Type) addUnwrapping(i int, c *compiled) error {
 			c.present.Reads = append(c.present.Reads, from.reads)
 		}
 	}
-	return nil
 }
 
 // getsWhole reports whether a driver gets the whole of a message that is an uplink, or resembles an uplink.
@@ -66,9 +57,6 @@ func (r *Reader) decode(c *compiled) (b unwrap.Batch, fault *payload.Error) {
 	}
 	if fault == nil && c.Each != "" {
 		fault = b.Each(c.Each, c.present)
-	}
-	if fault == nil && len(b.Events) > sql.MaxEvents && !r.message.Corrections {
-		fault = &payload.Error{Detail: "it has more than 10,000 events; finish the upgrade of the cluster, and reread the type", TooLarge: true}
 	}
 	if fault == nil && c.Pairs != nil {
 		topic := ""

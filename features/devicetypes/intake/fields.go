@@ -34,4 +34,4 @@ func (in *Intake) Freshness() query.Freshness {
 }
 
 // Upgraded implements [registry.Judge].
-func (in *Intake) Upgraded() bool { return in.upgraded.Load() }
+func (in *Intake) Upgraded() bool { return true }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -33,11 +32,10 @@ type Twins interface {
 	TwinsChangedSince(ctx context.Context, p int32, position int64) (registry.ChangedTwins, error)
 }
 
-// Options configure an [Intake]. All fields but NamesTypes and Registerer are required.
+// Options configure an [Intake]. All fields but Registerer are required.
 type Options struct {
-	Types func() *catalog.Set
-	Twins Twins
-	// Values is used only once Upgraded reports true.
+	Types  func() *catalog.Set
+	Twins  Twins
 	Values Values
 	// Run runs a call of a JavaScript decoder, and returns the CPU time that the call took.
 	Run func(*sql.UserCall) (windows.Value, time.Duration, error)
@@ -45,11 +43,6 @@ type Options struct {
 	Now func() (at, stamp time.Time)
 	// Sleep waits for a duration, and reports false if ctx ends first.
 	Sleep func(ctx context.Context, d time.Duration) bool
-	// Upgraded reports whether all nodes can read the marks of readings. The intake asks after each
-	// change of the settings.
-	Upgraded func() bool
-	// NamesTypes is like Upgraded for [driver.Message.Corrections]. It may be nil.
-	NamesTypes func() bool
 	// CacheBytes limits the memory for senders.
 	CacheBytes int64
 	Registerer prometheus.Registerer
@@ -61,8 +54,6 @@ type Intake struct {
 	senders  *senders
 	decoders *decoders
 	usage    *usage
-
-	upgraded, namesTypes atomic.Bool
 }
 
 var _ registry.Drivers = (*Intake)(nil)
@@ -71,13 +62,7 @@ var _ registry.Drivers = (*Intake)(nil)
 func New(o Options) *Intake {
 	in := &Intake{o: o, usage: newUsage(o.Registerer)}
 	in.senders, in.decoders = newSenders(&in.o, in.usage), newDecoders(&in.o)
-	in.readGates()
 	return in
-}
-
-func (in *Intake) readGates() {
-	in.upgraded.Store(in.o.Upgraded())
-	in.namesTypes.Store(in.o.NamesTypes != nil && in.o.NamesTypes())
 }
 
 // Close waits for the intake's goroutines.
@@ -91,7 +76,6 @@ func (in *Intake) TwinChanged(ref device.Ref) { in.senders.invalidate(ref) }
 
 // TypesChanged discards the statistics of deleted and replaced types. Call it after each change of the settings.
 func (in *Intake) TypesChanged(s *catalog.Set) {
-	in.readGates()
 	if in.usage.keep(s); len(s.Entries) == 0 {
 		in.senders.clear()
 	}
@@ -115,7 +99,6 @@ func (in *Intake) Read(ctx context.Context, m *registry.Telemetry, contents []re
 	b.calls = calls{decoders: in.decoders, ctx: ctx, sender: from.sender, relayed: m.Channel == registry.Relay, wait: wait}
 	b.message = driver.Message{
 		Sender: device.Ref{Device: m.DeviceID, Module: m.ModuleID}, Arrival: windows.TickOf(stamp), Twin: from.twin,
-		Marks: in.upgraded.Load(), Corrections: in.namesTypes.Load(),
 	}
 	for _, c := range contents {
 		if len(b.buffer) > registry.MaxHeldReadings {

@@ -42,14 +42,13 @@ func newRig(t *testing.T, cacheBytes int64) *rig {
 		e := &catalog.Entry{}
 		e.Type = definition.Type{Name: name, Devices: "modelId = '" + name + "'", Fields: []definition.Field{{Name: "v", Kind: definition.Text}}, Drivers: []definition.Driver{d}}
 		var err error
-		if e.Compiled, err = driver.Compile(&e.Type, 0); err != nil {
+		if e.Compiled, err = driver.Compile(&e.Type); err != nil {
 			t.Fatal(err)
 		}
 		r.set.Entries = append(r.set.Entries, e)
 	}
 	r.Intake = New(Options{
-		Upgraded: func() bool { return false },
-		Types:    func() *catalog.Set { return r.set }, Twins: r, Run: r.run, CacheBytes: cacheBytes,
+		Types: func() *catalog.Set { return r.set }, Twins: r, Run: r.run, CacheBytes: cacheBytes,
 		Now: func() (_, _ time.Time) { return r.now, r.now },
 		Sleep: func(_ context.Context, d time.Duration) bool {
 			if d != retryEvery {

@@ -223,7 +223,7 @@ func (c *senders) load(ctx context.Context, ref device.Ref, modelID string, set 
 		if entry == nil {
 			return resolved{}, 0, nil
 		}
-		if !hasCopy && c.o.Upgraded() { // the sender's type may have changed
+		if !hasCopy { // the sender's type may have changed
 			c.endUnfit(ctx, &doc.Identity, entry)
 		}
 		values, size := twinpath.Values(&doc.Twin, entry.Compiled.TwinPaths)

@@ -10,13 +10,6 @@ import (
 	"github.com/gemello/gemello/device"
 )
 
-// newNamingRig returns a rig whose readings name their type.
-func newNamingRig(t *testing.T) *rig {
-	r := newRig(t)
-	r.s.NamesTypes = func() bool { return true }
-	return r
-}
-
 func (r *rig) deleteFirstDevice() {
 	doc := r.docs[0]
 	remains, err := doc.Twin.Remains(doc.Identity.Created(), r.now).MarshalBinary()
@@ -30,7 +23,7 @@ func TestARereadReachesDeletedAndRetypedDevices(t *testing.T) {
 		"retyped": func(r *rig) { r.tag(0, `{"model":"other"}`) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := newNamingRig(t)
+			r := newRig(t)
 			r.apply(number, "{select: {t: raw * $twin.tags.gain}}")
 			r.send("a", `{"raw":100}`)
 			r.tag(0, `{"gain":3}`)
@@ -52,7 +45,7 @@ func TestARereadReachesDeletedAndRetypedDevices(t *testing.T) {
 }
 
 func TestARereadLeavesTheReadingsOfAnotherTypeUnlessItNamesTheDevice(t *testing.T) {
-	r := newNamingRig(t)
+	r := newRig(t)
 	r.apply(number, tenths)
 	row := r.send("a", `{"raw":70}`)
 	row.Readings = device.Readings(nil).AppendReading(device.Reading{JSON: []byte(`{"t":4.0}`), FirstField: 1, Type: []byte("other")})
@@ -71,7 +64,6 @@ func TestNamingADeletedDeviceRereadsItsOlderReadings(t *testing.T) {
 	r.send("a", `{"raw":200}`).Key = []byte("deleted")
 	r.send("a", `{"raw":300}`)
 
-	r.s.NamesTypes = func() bool { return true }
 	r.apply(number, tenths)
 	r.reread(`{}`, "gemello type reread th --device deleted")
 	r.want(fmt.Sprint(r.column("t"), r.warns(0)), "[200 30] true")
@@ -81,7 +73,7 @@ func TestNamingADeletedDeviceRereadsItsOlderReadings(t *testing.T) {
 }
 
 func TestARereadKeepsCorrections(t *testing.T) {
-	r := newNamingRig(t)
+	r := newRig(t)
 	r.apply(number, "{select: {t: raw}}")
 	r.send("a", `{"raw":100}`)
 	r.voided = r.send("a", `{"raw":9000}`).Time
@@ -97,7 +89,7 @@ func TestARereadKeepsCorrections(t *testing.T) {
 }
 
 func TestAnErasureRemovesTheExamplesOfItsDevice(t *testing.T) {
-	r := newNamingRig(t)
+	r := newRig(t)
 	r.apply(number, "{select: {t: raw}}")
 	r.send("a", `{"raw":4711}`)
 	r.apply(number, tenths)

@@ -39,7 +39,7 @@ type cover struct {
 	compiled func() (*driver.Type, error) // compiles Type once; set only in Service.records
 }
 
-func (c *cover) compile() (*driver.Type, error) { return driver.Compile(&c.Type.Type, c.Type.SQLRules) }
+func (c *cover) compile() (*driver.Type, error) { return driver.Compile(&c.Type.Type) }
 
 // devices returns the sorted IDs of the senders.
 func (c *cover) devices() (ids []string) {

@@ -215,8 +215,6 @@ func (r *reader) readAt(dst device.Readings, row *history.Row, arrival int64) (d
 	return r.drivers[r.from.t].Read(dst, &driver.Message{
 		Sender: r.from.ref, Bag: device.Bag(history.AppendBag(nil, row.Properties)), Body: row.Body,
 		Arrival: windows.Tick(arrival) * windows.Millisecond, Twin: r.from.values, Imported: row.Partition < 0,
-		Marks:       true, // rereads and raw imports wait for the same gate
-		Corrections: r.NamesTypes != nil && r.NamesTypes(),
 	}, r.Functions)
 }
 

@@ -67,7 +67,7 @@ func newRig(t *testing.T) *rig {
 		r.docs = append(r.docs, doc)
 	}
 	r.tag(0, `{"model":"th","gain":2}`)
-	r.s = New(Options{Settings: r, Catalog: catalog.New(r, r.Now), Fleet: r, Past: r, Rewriter: r, Ready: func() error { return nil }})
+	r.s = New(Options{Settings: r, Catalog: catalog.New(r, r.Now), Fleet: r, Past: r, Rewriter: r})
 	admin, err := api.NewAdmin(api.AdminOptions{
 		Token: apitest.Token, Hosts: []string{"localhost"}, HubName: "gemello", Users: &apitest.MemoryUsers{},
 		Routes: func(*api.Admin) []rest.Route { return r.s.Routes() },
@@ -93,7 +93,7 @@ func (r *rig) want(got any, want string) {
 
 func (r *rig) tag(i int, tags string) {
 	r.now = r.now.Add(time.Second)
-	_, err := r.docs[i].Twin.Apply(&device.TwinChange{Body: []byte(`{"tags":` + tags + `}`), KeepsHistory: r.s != nil && r.s.NamesTypes != nil}, r.now)
+	_, err := r.docs[i].Twin.Apply(&device.TwinChange{Body: []byte(`{"tags":` + tags + `}`), KeepsHistory: true}, r.now)
 	r.changed = append(r.changed, r.docs[i].Identity.DeviceID)
 	r.must(err)
 }

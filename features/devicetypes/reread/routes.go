@@ -40,9 +40,6 @@ func (s *Service) Routes() []rest.Route {
 }
 
 func (s *Service) start(ctx context.Context, c *rest.Call) error {
-	if err := s.Ready(); err != nil {
-		return err
-	}
 	var q Request
 	if err := c.Decode(maxRequestBytes, &q); err != nil {
 		return err
@@ -85,8 +82,6 @@ func (s *Service) checkDevices(q *Request) error {
 		return nil
 	case len(q.Devices) == 0 || len(q.Devices) > maxForced:
 		return fmt.Errorf("%w: name 1 to %d devices", device.ErrArgument, maxForced)
-	case s.NamesTypes == nil || !s.NamesTypes():
-		return fmt.Errorf("a reread cannot name devices until all nodes are upgraded; finish the upgrade, then try again%.0w", device.ErrUnavailable)
 	}
 
 	slices.Sort(q.Devices)

@@ -27,7 +27,7 @@ const (
 	formatVersion = 1
 )
 
-// Options configure a [Service]. All fields but NamesTypes and Registerer are required.
+// Options configure a [Service]. All fields but Registerer are required.
 type Options struct {
 	Settings   catalog.Settings
 	Catalog    *catalog.Catalog
@@ -35,8 +35,6 @@ type Options struct {
 	Past       pastsql.Service
 	Rewriter   pastsql.Rewriter
 	Functions  sql.Functions
-	Ready      func() error // fails until all nodes know rereads
-	NamesTypes func() bool  // reports whether all nodes can read the name of a type in readings; nil: they cannot
 	Sleep      func(context.Context, time.Duration) bool
 	Registerer prometheus.Registerer
 }

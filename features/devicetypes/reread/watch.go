@@ -283,7 +283,7 @@ func (w *watcher) doChores(ctx context.Context, roundBegan time.Time) {
 	w.nextChores = roundBegan.Add(time.Minute)
 	for _, t := range w.types.Entries {
 		sum := w.sumOf(w.types, t.Name)
-		if sum == w.records.Get()[t.Name].Surveyed.Sum || w.Ready() != nil {
+		if sum == w.records.Get()[t.Name].Surveyed.Sum {
 			continue
 		}
 		if slices.ContainsFunc(w.queue, func(q search) bool { return q.name == t.Name }) {

@@ -80,18 +80,10 @@ type Applied struct {
 }
 
 func (h *handler) put(ctx context.Context, c *rest.Call) error {
-	if err := h.Ready(); err != nil {
-		return err
-	}
 	var s Source
 	return h.decode(ctx, c, &s, &s, nameOf(c), func(t *driver.Type) error {
 		if t.Name != nameOf(c) {
 			return invalidf("the body names the type %.70q, but the path names %.70q; use the same name in both", t.Name, nameOf(c))
-		}
-		if t.NeedsUpgrade() {
-			if err := h.Upgraded(); err != nil {
-				return err
-			}
 		}
 		effect, old, err := h.Catalog.Put(ctx, t.Type, c.Audit)
 		if err != nil {

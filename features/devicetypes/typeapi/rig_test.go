@@ -27,7 +27,6 @@ import (
 	"github.com/gemello/gemello/persistence/history/historytest"
 	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/sql/pipeline"
-	"github.com/gemello/gemello/windows"
 )
 
 var (
@@ -38,12 +37,10 @@ var (
 // rig is an admin API with the routes of types, for a hub that has the devices in deviceIDs.
 type rig struct {
 	*apitest.AdminClient
-	t           *testing.T
-	past        memoryPast
-	groups      apitest.ListedGroups
-	notReady    error
-	notUpgraded error
-	reports     []intake.Report
+	t       *testing.T
+	past    memoryPast
+	groups  apitest.ListedGroups
+	reports []intake.Report
 
 	forwarded    []string
 	methodStatus int
@@ -60,8 +57,6 @@ func newRig(t *testing.T) *rig {
 	routes := Routes(Options{
 		Catalog: types,
 		Engine:  engine, Fleet: r, Groups: &r.groups, Past: &r.past, Forward: r.forward,
-		Ready:    func() error { return r.notReady },
-		Upgraded: func() error { return r.notUpgraded },
 		Reports: func(context.Context, *catalog.Entry) ([]intake.Report, []string) {
 			return r.reports, []string{"node-3"}
 		},
@@ -156,10 +151,7 @@ func (m *memorySettings) CatchUpShared(context.Context) error { return nil }
 
 func (m *memorySettings) Origins() map[resource.Ref]resource.Origin { return nil }
 
-func (m *memorySettings) WithPrefix(prefix string) (map[string][]byte, uint64) {
-	if prefix == settings.Rules {
-		return map[string][]byte{prefix: settings.RulesEntry(uint32(windows.NewestRules)).Value}, m.version
-	}
+func (m *memorySettings) WithPrefix(string) (map[string][]byte, uint64) {
 	return maps.Clone(m.values), m.version
 }
 

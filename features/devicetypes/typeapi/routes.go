@@ -50,10 +50,6 @@ type Options struct {
 	Past    pastsql.Service
 	Rereads *reread.Service
 	Pools   *share.Registry
-	// Ready returns an error until all nodes of the hub know types.
-	Ready func() error
-	// Upgraded returns an error until all nodes know wanted values and the settings of [definition.Type.NeedsUpgrade].
-	Upgraded func() error
 	// Reports returns each node's report for a type, and the nodes that did not answer.
 	Reports func(context.Context, *catalog.Entry) (reports []intake.Report, missing []string)
 	Clock   func(context.Context, device.Ref) intake.Clock // asks all nodes

@@ -72,14 +72,14 @@ func TestADryRunNamesTheReadersOfALostField(t *testing.T) {
 	r.expect("PUT /types/plug", fmt.Sprintf(plug, "temp"), 200, `"unchanged"`, "!costs")
 }
 
-func TestATypeKeepsOlderRulesUntilItChanges(t *testing.T) {
+func TestATypeKeepsTheSettingsForUnwrapping(t *testing.T) {
+	t.Parallel()
+	const drivers = `"drivers":[{"format":"bytes","envelope":"lorawan","each":"e","pairs":{"name":"n","value":["v"]},"maxAge":"7d"}]`
+	const wrapped = `{"devices":"deviceId = 'a'","fields":[{"name":"x","type":"number"}],` + drivers + `}`
+
 	r := newRig(t)
-	r.expect("PUT /types/heater", heaterWith(`"sqlRules":99`), 400, "sql_rules")
-	r.expect("PUT /types/heater", heaterWith(`"sqlRules":5`), 201)
-	r.expect("PUT /types/heater", heater, 200, `"unchanged"`)
-	r.expect("GET /resources/type/heater", "", 200, "sql_rules: 5")
-	r.expect("PUT /types/heater?dryRun=true", heaterWith(`"sqlRules":6`), 200, `"updated"`)
-	r.expect("PUT /types/heater", heaterWith(`"priority":1`), 200, `{"key":"sql_rules","from":"5","to":""}`)
+	r.expect("PUT /types/wrapped", wrapped, 201)
+	r.expect("GET /types/wrapped", "", 200, drivers)
 }
 
 func TestARefusedTypeIsNotStored(t *testing.T) {
@@ -88,8 +88,6 @@ func TestARefusedTypeIsNotStored(t *testing.T) {
 	r.expect("PUT /types/heater", heaterWith(`"yaml":"name: heater"`), 400, "either yaml or")
 	r.expect("PUT /types/heater", strings.Replace(heater, "/ 10.0", "/", 1), 400, "temp")
 	r.expect("PUT /types/heater", `{"fields":[`+strings.Repeat("0,", maxItems)+`0]}`, 400, "keys and list items")
-	r.notReady = device.ErrUnavailable
-	r.expect("PUT /types/heater", heater, 503)
 	r.expect("GET /types", "", 200, `"types":[]`)
 }
 

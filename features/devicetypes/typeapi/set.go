@@ -192,7 +192,7 @@ func (h *handler) setDesired(ctx context.Context, c *rest.Call, t *target, field
 		}
 		change.Fields = append(change.Fields, w)
 	}
-	if _, err := h.Forward(ctx, c, t.noting(c, change), http.MethodPatch, patch, pathOf("twins", t.ref)...); err != nil {
+	if _, err := h.Forward(ctx, c, noting(c, change), http.MethodPatch, patch, pathOf("twins", t.ref)...); err != nil {
 		return err
 	}
 	out.Fields = fields
@@ -244,22 +244,19 @@ func (h *handler) send(ctx context.Context, c *rest.Call, t *target, f *SetField
 	case t.sensor != nil:
 		_, old := t.notesOf(f.field)
 		relayed := device.FieldChange{Fields: []device.Wanted{{Field: f.Name, Value: f.Value, Sensor: t.ref.Device, Assignment: t.sensor.Assignment}}}
-		change.Fields[0].Relayed, err = h.sendToGateway(ctx, c, t.noting(c, relayed), t.sensor, message, old != nil && old.Queued != nil)
+		change.Fields[0].Relayed, err = h.sendToGateway(ctx, c, noting(c, relayed), t.sensor, message, old != nil && old.Queued != nil)
 		if err != nil {
 			return err
 		}
 	default:
-		_, err = h.Forward(ctx, c, t.noting(c, change), http.MethodPost, rest.Marshal(message), append(pathOf("devices", t.ref), "commands")...)
-		return err
-	}
-	if !t.noted {
+		_, err = h.Forward(ctx, c, noting(c, change), http.MethodPost, rest.Marshal(message), append(pathOf("devices", t.ref), "commands")...)
 		return err
 	}
 	change.Fields[0].Time = t.now // the device may have reported the value since
 	// A method that has used up the request's time must still reach the audit trail.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), noteTimeout)
 	defer cancel()
-	if _, lost := h.Fleet.ChangeWanted(ctx, t.ref, t.noting(c, change)); lost != nil && err == nil {
+	if _, lost := h.Fleet.ChangeWanted(ctx, t.ref, noting(c, change)); lost != nil && err == nil {
 		out.Warnings = append(out.Warnings, fmt.Sprintf("%s was set, but the hub cannot store the wanted value: %v", f.Name, lost))
 	}
 	return err

@@ -22,16 +22,14 @@ type target struct {
 	sensor *device.Sensor // nil unless a gateway speaks for the device
 	now    time.Time
 
-	// noted is false until all nodes can store notes. Writes then leave no note.
-	noted bool
 	// notes are the device's own. relayed are the notes of a sensor's gateway.
 	notes, relayed []device.Wanted
 }
 
 func (o *Options) targetOf(ctx context.Context, ref device.Ref, doc *device.Document, typ *driver.Type) (_ *target, err error) {
-	t := &target{Type: typ, ref: ref, doc: doc, now: o.Past.Now(), noted: o.Upgraded() == nil}
+	t := &target{Type: typ, ref: ref, doc: doc, now: o.Past.Now()}
 	t.sensor, err = o.Fleet.Sensor(ctx, ref)
-	if err != nil || !t.noted {
+	if err != nil {
 		return t, err
 	}
 	t.notes, err = o.Fleet.Wanted(ctx, ref)
@@ -97,10 +95,8 @@ func (t *target) notesOf(f *definition.Field) (own, message *device.Wanted) {
 }
 
 // noting returns the audit details of a call, with a change of fields for its records in the device log.
-func (t *target) noting(c *rest.Call, change device.FieldChange) device.Audit {
+func noting(c *rest.Call, change device.FieldChange) device.Audit {
 	by := c.Audit
-	if t.noted {
-		by.Fields = string(rest.Marshal(change))
-	}
+	by.Fields = string(rest.Marshal(change))
 	return by
 }

@@ -89,18 +89,10 @@ func TestAMessageThatLeftTheQueueIsSentOnlyIfItWasDelivered(t *testing.T) {
 	}
 }
 
-func TestWritesLeaveNoNoteUntilAllNodesAreUpgraded(t *testing.T) {
+func TestWritesLeaveNotes(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
 	r.expect("PUT /types/heater", heater, 201)
-	r.notUpgraded = device.ErrUnavailable
-	r.expect("PUT /types/other", `{"devices":"*","fields":[{"name":"x","type":"number","write":"desired.x"}],"drivers":[{"write":{"x":"x"}}]}`, 503)
-	r.expect("POST /devices/a/fields", `{"boost":1,"mode":"a","eco":true}`, 200)
-	r.expect("DELETE /devices/a/fields/mode", "", 503)
-	if len(r.noted) > 0 {
-		t.Errorf("older nodes would get %q", r.noted)
-	}
-	r.notUpgraded = nil
 	r.expect("POST /devices/a/fields", `{"boost":1,"mode":"a","eco":true}`, 200)
 	if len(r.noted) != 3 {
 		t.Errorf("the notes are %q", r.noted)

@@ -27,9 +27,6 @@ func (h *handler) withdrawField(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	if !t.noted {
-		return h.Upgraded()
-	}
 	f, err := writableField(t.Type.Type, c.Path[5])
 	if err != nil {
 		return err
@@ -96,7 +93,7 @@ func withdrawal(w device.Wanted) device.FieldChange {
 // putBack gives a desired property the value that it had before a write.
 func (h *handler) putBack(ctx context.Context, c *rest.Call, t *target, f *definition.Field, note *device.Wanted) error {
 	patch := nested(f.DesiredPath(), note.Previous)
-	_, err := h.Forward(ctx, c, t.noting(c, withdrawal(device.Wanted{Field: f.Name, Value: note.Value})), http.MethodPatch, patch, pathOf("twins", t.ref)...)
+	_, err := h.Forward(ctx, c, noting(c, withdrawal(device.Wanted{Field: f.Name, Value: note.Value})), http.MethodPatch, patch, pathOf("twins", t.ref)...)
 	return err
 }
 
@@ -113,7 +110,7 @@ func (h *handler) removeMessage(ctx context.Context, c *rest.Call, t *target, f 
 		if queued.Sensor != "" {
 			queue = device.Ref{Device: t.sensor.Via}
 		}
-		deliveries, err = h.Fleet.ChangeWanted(ctx, queue, t.noting(c, withdrawal(queued)))
+		deliveries, err = h.Fleet.ChangeWanted(ctx, queue, noting(c, withdrawal(queued)))
 		switch {
 		case errors.Is(err, device.ErrPrecondition):
 			return false, errTooLate(f, w)
@@ -123,7 +120,7 @@ func (h *handler) removeMessage(ctx context.Context, c *rest.Call, t *target, f 
 			return deliveries > 0, err
 		}
 	}
-	_, err = h.Fleet.ChangeWanted(ctx, t.ref, t.noting(c, withdrawal(own)))
+	_, err = h.Fleet.ChangeWanted(ctx, t.ref, noting(c, withdrawal(own)))
 	return deliveries > 0, err
 }
 

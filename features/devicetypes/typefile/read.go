@@ -22,7 +22,6 @@ import (
 	"github.com/gemello/gemello/internal/yamlerror"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
-	"github.com/gemello/gemello/windows"
 )
 
 // MaxFile leaves room for comments and indentation.
@@ -154,7 +153,7 @@ func decodeValue(n *yaml.Node, into any, path []string) error {
 		if n.Kind == yaml.ScalarNode {
 			n = &yaml.Node{Kind: yaml.SequenceNode, Content: []*yaml.Node{n}}
 		}
-	case *int, *windows.Rules:
+	case *int:
 		if expected = "a whole number"; n.Tag == "!!float" { // the library would drop the fraction
 			return definition.Invalid(path, "expected %s", expected)
 		}

@@ -12,7 +12,6 @@ import (
 	"github.com/gemello/gemello/features/devicetypes/definition"
 	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/sql/pipeline"
-	"github.com/gemello/gemello/windows"
 )
 
 // Format returns a type as a YAML file, with one line for each field. [Parse] reads it back unchanged.
@@ -43,17 +42,14 @@ func Format(t *definition.Type) ([]byte, error) {
 	return []byte(resource.Encode(outer.Content[1])), nil
 }
 
-// Describe returns a type with a version of the SQL rules as a resource.
-func Describe(t definition.Type, rules windows.Rules) *resource.Resource {
+// Describe returns a type as a resource.
+func Describe(t definition.Type) *resource.Resource {
 	var uses resource.Uses
 	for _, f := range t.Fields {
 		uses.Provides = append(uses.Provides, resource.Link{Ref: resource.Topic.Named(resource.Devices), Field: f.Name, Devices: t.Devices, Key: "fields." + f.Name})
 	}
 	r := &resource.Resource{Ref: resource.Type.Named(t.Name), Uses: func() resource.Uses { return uses }}
-	t.Rules, t.Drivers = 0, slices.Clone(t.Drivers)
-	if rules < windows.NewestRules {
-		t.Rules = rules
-	}
+	t.Drivers = slices.Clone(t.Drivers)
 	for i := range t.Drivers {
 		d, stem := &t.Drivers[i], fmt.Sprintf("%s/driver-%d", resource.FileName(t.Name), i+1)
 		dropDefaults(d)

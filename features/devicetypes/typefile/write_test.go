@@ -10,7 +10,6 @@ import (
 	"github.com/gemello/gemello/features/devicetypes/definition"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
-	"github.com/gemello/gemello/windows"
 )
 
 func TestOddTextsSurviveAnExport(t *testing.T) {
@@ -19,7 +18,7 @@ func TestOddTextsSurviveAnExport(t *testing.T) {
 			Name: "t", Description: text, Devices: "tags.a = 1", Fields: []definition.Field{{Name: "true", Kind: definition.Text, Label: text}},
 			Drivers: []definition.Driver{{Format: pipeline.Bytes, Decoder: pipeline.Source(text + "{}")}},
 		}
-		r := Describe(want, windows.Rules5)
+		r := Describe(want)
 		got, err := Parse("x.yaml", []byte(r.YAML), Options{
 			Source: func(string) (pipeline.Source, error) { return pipeline.Source(r.Files[0].Text), nil },
 			Load:   func(*sql.UserFunction) error { return nil },
@@ -27,7 +26,7 @@ func TestOddTextsSurviveAnExport(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%q: %v in\n%s", text, err, r.YAML)
 		}
-		again := Describe(*got.Type, got.Rules)
+		again := Describe(*got.Type)
 		if again.YAML != r.YAML || !slices.Equal(again.Files, r.Files) || got.Description != text || got.Fields[0] != want.Fields[0] {
 			t.Errorf("%q:\n%s\nhas become\n%s", text, r.YAML, again.YAML)
 		}
@@ -38,7 +37,7 @@ func TestAnExportHasFilesAndNoDefaults(t *testing.T) {
 	r := Describe(definition.Type{
 		Name: "t", Devices: "tags.a IN [1, 2]", Fields: []definition.Field{{Name: "v", Kind: definition.Number}},
 		Drivers: []definition.Driver{{Format: pipeline.CSV, Delimiter: "comma", Header: new(false), Columns: []string{"v"}}, {Decoder: "{}\r\n"}},
-	}, windows.NewestRules)
+	})
 	const want = "name: t\ndevices: tags.a IN [1, 2]\nfields:\n  v: {type: number}\ndrivers:\n  - format: csv\n    columns: [v]\n  - decoder: t/driver-2.js\n"
 	if r.YAML != want || !slices.Equal(r.Files, []resource.File{{Name: "t/driver-2.js", Text: "{}\n"}}) {
 		t.Errorf("got %q with\n%s", r.Files, r.YAML)

@@ -89,9 +89,6 @@ func (s *Service) Request(ctx context.Context, name string, wanted pipelineapi.R
 	}
 
 	if stored, found := requestIn(status, r.ID); found && r.Doubtful {
-		if !stored.Doubtful { // an earlier release has taken the request for one with an empty range
-			return r, fmt.Errorf("the node that runs the repairs needs a range; finish the upgrade, or give a range%.0w", device.ErrUnavailable)
-		}
 		r.Chain = stored.Chain
 	}
 	return r, nil

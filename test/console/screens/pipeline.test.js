@@ -142,17 +142,6 @@ test('a problem shows its action, and its example only on request', async () => 
   await node.close();
 });
 
-test('a pipeline with older SQL rules is switched to the new rules', async () => {
-  const p = pipeline({ rules: 3, newerRules: ['MIN and MAX return a string unchanged'] });
-  const { node, page } = await mocked({ 'GET pipelines/p': (/** @type {any} */ _, /** @type {any} */ a) => a.json(p), 'POST pipelines/p/upgrade': (/** @type {any} */ _, /** @type {any} */ a) => a.json(Object.assign(p, { rules: 4, newerRules: [] })) }, '#/pipelines/p');
-  const button = page.getByRole('button', { name: 'Switch to the new rules' });
-  await page.getByText('version 3', { exact: true }).waitFor();
-  await button.click();
-  await page.getByText('version 4', { exact: true }).waitFor();
-  await button.waitFor({ state: 'detached' });
-  await node.close();
-});
-
 test('a pipeline that is catching up shows its progress and its switch time', async () => {
   const p = pipeline({ state: 'catching-up', catchUp: { done: 420, left: 580, percent: 42 }, switch: { at: '2026-01-02T03:04:10Z', pending: true } });
   const { node, page } = await mocked({ 'GET pipelines/p': (/** @type {any} */ _, /** @type {any} */ a) => a.json(p) }, '#/pipelines/p');

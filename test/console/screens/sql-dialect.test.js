@@ -53,16 +53,6 @@ test('a query keeps its dialect on a dashboard and in the panel editor', async (
   await cells(page.getByRole('region', { name: 'Preview' }));
 });
 
-test('the rows of a node that ignores the dialect are not shown', async () => {
-  const page = await visit(link('SELECT 1'));
-  await page.getByRole('gridcell').waitFor();
-  await page.route('**/api/v1/sql', (route) =>
-    route.continue({ postData: { ...route.request().postDataJSON(), dialect: undefined } }),
-  );
-  await button(page, 'Run query').click();
-  await page.getByText('The node is too old').waitFor();
-});
-
 test('a plan is shown as text', async () => {
   const page = await visit(link('EXPLAIN SELECT avg(temperature) FROM devices'));
   await page.locator('pre.query-plan', { hasText: 'temperature' }).waitFor();
