@@ -22,7 +22,7 @@ type View struct {
 func (e *Engine) In(g *group.Group) View { return View{e, g.String()} }
 
 // groupOp precedes the operation of a request with a group on its way to another node. Release 0.7
-// sends and expects it.
+// sends it too.
 const groupOp = "group-"
 
 func (q request) toWire() request {

@@ -25,7 +25,7 @@ func TestTheOwnerAppliesTheGroupOfAnotherNodesRequest(t *testing.T) {
 		o.Owns = func() bool { return false }
 		o.AskOwner = func(_ context.Context, request []byte) ([]byte, error) {
 			if !strings.Contains(string(request), `"alarms":"group-`) {
-				t.Errorf("an earlier build would answer %s with all alarms", request)
+				t.Errorf("the request %s lacks the prefix that release 0.7 sends", request)
 			}
 			return owner.Calls().Answer(request)
 		}

@@ -61,7 +61,7 @@ type ruleRecord struct {
 	Rule       alarm.Stored  `json:"rule"`
 	MutedUntil *windows.Tick `json:"mutedUntil,omitempty"`
 	GraceUntil *windows.Tick `json:"graceUntil,omitempty"`
-	// Outages are the tracker's. They have no record of their own, which an earlier release would refuse.
+	// Outages are the tracker's. They have no record of their own.
 	Outages []outageRecord     `json:"outages,omitempty"`
 	Missing []alarm.LostDevice `json:"missing,omitempty"`
 }

@@ -164,10 +164,15 @@ func TestTheFirstDriverWhoseConditionHoldsReadsTheMessage(t *testing.T) {
 }
 
 func TestReadingsThatDoNotFitLoseTheOtherMembersFirst(t *testing.T) {
+	var body []byte
+	for i := range 10_000 { // no two readings share a member
+		body = fmt.Appendf(body, "%d,%[1]d\n", i+1)
+	}
+
 	long := strings.Repeat("n", 100)
-	for field, want := range map[string]string{"v": "[0,{\"v\":1.0}]\n", long: `"the type t: the readings do not fit`} {
+	for field, want := range map[string]string{"v": `[0,{"v":1.0},[],1,"t"]` + "\n", long: `"the type t: the readings do not fit`} {
 		r := driver.NewReader(compile(t, fmt.Sprintf("fields: {%s: number}\ndrivers: [{format: csv, columns: [%[1]s, other%s]}]", field, long)))
-		readings, _, problems := r.Read(nil, &driver.Message{Body: []byte(strings.Repeat("1,2\n", 10_000))}, nil)
+		readings, _, problems := r.Read(nil, &driver.Message{Body: body}, nil)
 		if !strings.HasPrefix(string(readings), want) || len(problems) != 1 || problems[0].Kind != driver.TooLarge {
 			t.Errorf("%.10s: %.80s, %v", field, readings, problems)
 		}

@@ -18,18 +18,18 @@ drivers:
     select: {nested: probe.value / 10, ratio: a / b, door: CASE WHEN kind = 'door' THEN v END, level: "NULLIF(l, 'unavailable')"}
 `))
 	for body, want := range map[string]string{
-		`{"T":4.5,"x":1}`:          `[0,{"x":1,"t":4.5},[],2]`,
-		`{"x":null}`:               `[0,{"x":null}]`,
-		`{"t":-127}`:               `[0,{},["t"]]`,
-		`{"t":"ERR","a":1,"b":2}`:  `[0,{"a":1,"b":2,"ratio":0.5},["t"],3]`,
-		`{"t":null,"a":1,"b":0}`:   `[0,{"a":1,"b":0},["t","ratio"]]`,
-		`{"t":nan}`:                `[0,{},["t"]]`,
-		`{"probe":{"Value":null}}`: `[0,{"probe":{"Value":null}},["nested"]]`,
-		`{"probe":{"other":null}}`: `[0,{"probe":{"other":null}}]`,
-		`{"l":"unavailable"}`:      `[0,{"l":"unavailable"},["level"]]`,
-		`{"kind":"rain","v":1}`:    `[0,{"kind":"rain","v":1}]`,
-		`{"kind":"rain","v":null}`: `[0,{"kind":"rain","v":null}]`,
-		`[{"at":1792900002,"t":-127},{"at":1792900001,"t":1}]`: `[1792900001000,{"at":1792900001,"t":1.0},[],2] [1792900002000,{"at":1792900002},["t"]]`,
+		`{"T":4.5,"x":1}`:          `[0,{"x":1,"t":4.5},[],2,"t"]`,
+		`{"x":null}`:               `[0,{"x":null},[],0,"t"]`,
+		`{"t":-127}`:               `[0,{},["t"],0,"t"]`,
+		`{"t":"ERR","a":1,"b":2}`:  `[0,{"a":1,"b":2,"ratio":0.5},["t"],3,"t"]`,
+		`{"t":null,"a":1,"b":0}`:   `[0,{"a":1,"b":0},["t","ratio"],0,"t"]`,
+		`{"t":nan}`:                `[0,{},["t"],0,"t"]`,
+		`{"probe":{"Value":null}}`: `[0,{"probe":{"Value":null}},["nested"],0,"t"]`,
+		`{"probe":{"other":null}}`: `[0,{"probe":{"other":null}},[],0,"t"]`,
+		`{"l":"unavailable"}`:      `[0,{"l":"unavailable"},["level"],0,"t"]`,
+		`{"kind":"rain","v":1}`:    `[0,{"kind":"rain","v":1},[],0,"t"]`,
+		`{"kind":"rain","v":null}`: `[0,{"kind":"rain","v":null},[],0,"t"]`,
+		`[{"at":1792900002,"t":-127},{"at":1792900001,"t":1}]`: `[1792900001000,{"at":1792900001,"t":1.0},[],2,"t"] [1792900002000,{"at":1792900002},["t"],0,"t"]`,
 	} {
 		m := &driver.Message{Body: []byte(body), Arrival: windows.TickOf(now)}
 		if got, _, _ := r.Read(nil, m, nil); strings.Join(strings.Fields(string(got)), " ") != want {

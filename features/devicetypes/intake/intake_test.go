@@ -11,6 +11,7 @@ import (
 
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/latest"
 	"github.com/gemello/gemello/features/devicetypes/catalog"
 	"github.com/gemello/gemello/features/devicetypes/definition"
 	"github.com/gemello/gemello/features/devicetypes/driver"
@@ -33,6 +34,13 @@ type rig struct {
 	slept   time.Duration
 }
 
+// noValues is a fleet without latest values.
+type noValues struct{ Values }
+
+func (noValues) Latest(context.Context, device.Ref) (latest.Report, error) {
+	return latest.Report{}, nil
+}
+
 func newRig(t *testing.T, cacheBytes int64) *rig {
 	r := &rig{T: t, set: &catalog.Set{}, now: time.Date(2026, 1, 2, 0, 0, 0, 0, time.UTC), models: map[string]string{}}
 	for name, d := range map[string]definition.Driver{
@@ -48,7 +56,7 @@ func newRig(t *testing.T, cacheBytes int64) *rig {
 		r.set.Entries = append(r.set.Entries, e)
 	}
 	r.Intake = New(Options{
-		Types: func() *catalog.Set { return r.set }, Twins: r, Run: r.run, CacheBytes: cacheBytes,
+		Types: func() *catalog.Set { return r.set }, Twins: r, Values: noValues{}, Run: r.run, CacheBytes: cacheBytes,
 		Now: func() (_, _ time.Time) { return r.now, r.now },
 		Sleep: func(_ context.Context, d time.Duration) bool {
 			if d != retryEvery {

@@ -12,6 +12,7 @@ func TestQueriesWarnOfDeletedDevicesAfterAReread(t *testing.T) {
 	} {
 		t.Run(change, func(t *testing.T) {
 			r := newRig(t)
+			r.unnamed = true
 			r.apply(before[0], before[1])
 			r.send("a", `{"raw":100}`).Time = created - 1
 			r.send("a", `{"raw":200}`).Key = []byte("deleted")

@@ -60,6 +60,7 @@ func TestARereadLeavesTheReadingsOfAnotherTypeUnlessItNamesTheDevice(t *testing.
 
 func TestNamingADeletedDeviceRereadsItsOlderReadings(t *testing.T) {
 	r := newRig(t)
+	r.unnamed = true
 	r.apply(number, "{select: {t: raw}}")
 	r.send("a", `{"raw":200}`).Key = []byte("deleted")
 	r.send("a", `{"raw":300}`)

@@ -10,6 +10,7 @@ import (
 // retypedRig has one message that another driver has read, and one from after the sender got its present type.
 func retypedRig(t *testing.T, first string) *rig {
 	r := newRig(t)
+	r.unnamed = true
 	r.apply(number, "{select: {t: celsius}}")
 	r.send("a", first)
 	r.tag(0, `{"model":"other"}`)

@@ -50,6 +50,7 @@ type rig struct {
 	reads, scans int      // of twins, and of the past
 	slow         bool     // surveys run out of time
 	inFiles      bool
+	unnamed      bool // readings lack the name of their type and tags lack periods, as up to release 0.6
 	remains      map[string][]byte
 	voided       int64 // the arrival time of a voided message, or 0
 	skew         int64 // of the log's timestamps against the node's clock
@@ -93,7 +94,7 @@ func (r *rig) want(got any, want string) {
 
 func (r *rig) tag(i int, tags string) {
 	r.now = r.now.Add(time.Second)
-	_, err := r.docs[i].Twin.Apply(&device.TwinChange{Body: []byte(`{"tags":` + tags + `}`), KeepsHistory: true}, r.now)
+	_, err := r.docs[i].Twin.Apply(&device.TwinChange{Body: []byte(`{"tags":` + tags + `}`), KeepsHistory: !r.unnamed}, r.now)
 	r.changed = append(r.changed, r.docs[i].Identity.DeviceID)
 	r.must(err)
 }
@@ -115,12 +116,23 @@ func (r *rig) send(id, body string) *history.Row {
 	typed, err := read(&row)
 	r.must(err)
 	row.Readings = typed.Readings
+	if r.unnamed {
+		row.Readings = withoutType(row.Readings)
+	}
 	row.Time += r.skew
 	if v, ok := new(latest.Merger).MergeReadings(r.latest[id], 1, new(reader).stored(&row), row.Time); ok {
 		r.latest[id] = v
 	}
 	r.rows, r.now = append(r.rows, row), r.now.Add(time.Second)
 	return &r.rows[len(r.rows)-1]
+}
+
+func withoutType(all device.Readings) (unnamed device.Readings) {
+	for reading := range all.All() {
+		reading.Type = nil
+		unnamed = unnamed.AppendReading(reading)
+	}
+	return unnamed
 }
 
 // lead runs the leader for over two minutes of the rig's time.

@@ -54,7 +54,7 @@ type Ledger struct {
 	// Findings are those of the automatic repairs since the last edit.
 	Findings Findings `json:"findings,omitempty"`
 
-	// Tables have records of their own, because they outlast the pipeline, and an earlier release would drop them.
+	// Tables have records of their own, because they outlast the pipeline.
 	Tables []*tables.Table `json:"-"`
 
 	size      size
