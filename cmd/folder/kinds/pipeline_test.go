@@ -100,7 +100,7 @@ func TestMistakesInAPipelineHaveTheirFileAndLine(t *testing.T) {
 		"query: |\n  SELECT a\n  FROM WHERE": "p.yaml:3: ",
 		query + "lat: 1s":                    "p.yaml:2: unknown key",
 		query + "on_late: x":                 "p.yaml:2: on_late",
-		query + "sql_rules: 7":               "p.yaml:2: unknown key 'sql_rules'",
+		query + "sql_rules: 7":               `p.yaml:2: unknown key "sql_rules"`,
 		query + "query_file: p.sql":          "p.yaml:2: the key",
 		"query_file: ../../p.sql":            "p.yaml:1: query_file: ../../p.sql is outside",
 		query + "functions: {f: /f.js}":      "p.yaml:2: functions.f: /f.js is outside",

@@ -115,7 +115,7 @@ func TestMistakesInSinksAndRulesHaveTheirLines(t *testing.T) {
 		{hook + "secret_file: ../../key", "silent: 1m", "s.yaml:3: secret: ../../key is outside"},
 		{"topic: h.events\nfiles: f", "silent: 1m\nnotify: [s]", "r.yaml:2: s is not an alarm sink"},
 		{hook, "when: |\n  a > 1\n  AND AND", "r.yaml:3: when"},
-		{hook, "silent: 1m\nsql_rules: 7", "r.yaml:2: unknown key 'sql_rules'"},
+		{hook, "silent: 1m\nsql_rules: 7", `r.yaml:2: unknown key "sql_rules"`},
 		{hook, "- silent: 1m\n- silent: 2m", "r.yaml:1: the file has 2 resources"},
 	} {
 		f := loadNotifying(map[string]string{"sinks/s.yaml": c.sink, "alarms/r.yaml": c.rule}, nil)

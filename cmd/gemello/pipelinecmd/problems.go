@@ -7,6 +7,7 @@ import (
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/plural"
+	"github.com/gemello/gemello/internal/warning"
 	"github.com/gemello/gemello/windows/remark"
 )
 
@@ -21,6 +22,11 @@ func causeOf(p *pipelineapi.Pipeline) string {
 			messages = append(messages, problem.Message)
 		}
 	}
+	if len(p.Problems) == 0 { // some remarks belong to no problem, such as that on skipped records
+		for _, text := range slices.DeleteFunc(slices.Clone(p.Remarks), isNote) {
+			messages = append(messages, warning.Clause(text))
+		}
+	}
 	if more := len(messages) - maxListedProblems; more > 0 {
 		messages = append(messages[:maxListedProblems], plural.Count(more, "more problem"))
 	}
@@ -28,6 +34,8 @@ func causeOf(p *pipelineapi.Pipeline) string {
 	parts := slices.Concat([]string{p.Cause}, catchUpNotes(p), repairNotes(p), messages)
 	return strings.Join(slices.DeleteFunc(parts, func(text string) bool { return text == "" }), "; ")
 }
+
+func isNote(text string) bool { return strings.HasPrefix(text, remark.Note) }
 
 // remarkLines describes the problems and the other remarks of a pipeline, for the table of "pipeline show".
 func remarkLines(p *pipelineapi.Pipeline) (lines [][2]string) {
