@@ -44,7 +44,9 @@ func (p *releasedPlant) temperatures(header ...string) []string {
 // restore the log is empty, so the rows can come only from the release's files.
 func (p *releasedPlant) checkHistory() {
 	p.want("the history of the devices", p.temperatures(), "[{fleet-1 31} "+p.either("{fleet-1 34} ", "")+"{fleet-2 32} {fleet-3 33}]")
-	if p.restored { // the backups of these releases have the history setting of a topic, but not the topic
+
+	// The backups of 0.4 and 0.5 have the history setting of a topic, but not the topic.
+	if p.restored && (p.release == "b9b78e02" || p.release == "2f48efd7") {
 		p.CLI("topic", "create", "readings")
 	}
 	p.want("the history of readings",

@@ -26,6 +26,7 @@ import (
 // The exported fields are the values that the release chose. They are stored in COMMIT.json.
 type releasedPlant struct {
 	*cmdtest.KilledHub `json:"-"`
+	release            string
 	restored           bool // the hub comes from the backup
 
 	Secret       string            // of maria
@@ -85,7 +86,7 @@ func (p *releasedPlant) writeAfterBackup() { p.report("fleet-1", 34) }
 
 func openReleasedPlant(t *testing.T, h *cmdtest.KilledHub, release string) *releasedPlant {
 	t.Helper()
-	p := &releasedPlant{KilledHub: h}
+	p := &releasedPlant{KilledHub: h, release: release}
 	if err := json.Unmarshal(catest.Must(os.ReadFile(releasedPlantFile(release))), p); err != nil {
 		t.Fatal(err)
 	}

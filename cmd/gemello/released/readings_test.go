@@ -147,8 +147,8 @@ func writeReleasedReadings(t *testing.T, h *cmdtest.KilledHub) {
 	awaitReadings(t, h, len(savedReadings)+len(committedReadings))
 }
 
-// writeUnreadReadings appends records to the log of a node that does not run.
-func writeUnreadReadings(t *testing.T, exe, data string) {
+// withLogOf serves only the log of a node that does not run, so that records can be appended to it.
+func withLogOf(t *testing.T, exe, data string, use func(seeds []string)) {
 	t.Helper()
 	cmd := exec.Command(exe, "log", "--data", filepath.Join(data, "log"), "--listen", "127.0.0.1:0")
 	out, err := cmd.StdoutPipe()
@@ -167,7 +167,7 @@ func writeUnreadReadings(t *testing.T, exe, data string) {
 	if !ok {
 		t.Fatalf("gemello log printed %q: %v", line, err)
 	}
-	produceReadings(t, []string{address}, unreadReadings)
+	use([]string{address})
 }
 
 // checkReleasedReadings closes the windows of releasedQueries and compares their rows. A

@@ -47,6 +47,7 @@ func TestWriteReleasedData(t *testing.T) {
 	t.Run("meters", func(t *testing.T) { writeReleasedMeters(t, exe, commit) })
 	t.Run("repairs", func(t *testing.T) { writeReleasedRepairs(t, exe, commit) })
 	t.Run("hole", func(t *testing.T) { writeReleasedHole(t, exe, commit) })
+	t.Run("meanings", func(t *testing.T) { writeReleasedMeanings(t, exe, commit) })
 	t.Run("hub", func(t *testing.T) { writeReleasedHub(t, exe, commit) })
 }
 
@@ -138,7 +139,7 @@ webhooks:
 	plant.writeAfterBackup()
 	h.Kill()
 	writeReleasedBacklog(t, gateway, key, commit)
-	writeUnreadReadings(t, exe, h.Data)
+	withLogOf(t, exe, h.Data, func(seeds []string) { produceReadings(t, seeds, unreadReadings) })
 	if err := os.Remove(filepath.Join(h.Data, datadir.RunFile)); err != nil {
 		t.Fatal(err)
 	}
@@ -221,6 +222,9 @@ func packDir(dir, file string) error {
 	err = filepath.WalkDir(dir, func(name string, d fs.DirEntry, err error) error {
 		if err != nil || !d.Type().IsRegular() {
 			return err
+		}
+		if d.Name() == ".reserve" { // random bytes that only hold disk space for the history
+			return nil
 		}
 		info, err := d.Info()
 		if err != nil {
