@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/actors/streams/change"
+	"github.com/gemello/gemello/cluster/peers"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -314,13 +314,11 @@ func TestAPartitionGoesToTheNodeThatHasItsState(t *testing.T) {
 	h.fill()
 	s.Stop("a")
 	h.deleteRecords("tele", 3)
-	// As in a rolling upgrade, the new owner may lose nothing until the other node is back.
-	hubtest.PutSetting(t, s.Log, settings.Entry{Key: settings.SnapshotsReady})
-	h.node = s.Start("b", t.TempDir())
-	h.waitFor("the cause in the status", func() bool {
-		status, _, _ := h.node.Pipeline(t.Context(), "long")
-		return strings.Contains(status.Cause, "start the node that has the state")
-	})
-	s.Start("a", dir)
+
+	// A node with a full disk gets no partition, so the node without the state takes them all.
+	s.Announce = func(m *peers.Member) { m.Full = m.Node == "a" }
+	s.Dirs = map[string]string{"a": dir}
+	s.StartTogether("a", "b")
+	h.node = s.Nodes["b"]
 	h.wantWhole()
 }

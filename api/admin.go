@@ -231,6 +231,7 @@ func (a *Admin) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case c.Word(0, "metrics") && len(c.Path) == 1 && a.o.Metrics != nil:
 		a.Answer(c, a.serveMetrics, a.render(c))
 	case c.Word(0, "api"):
+		h.Set(headerLevel, apiLevel)
 		a.Answer(c, a.serve, a.render(c))
 	case profiles.Matches(c):
 		a.Answer(c, a.serveProfile, a.render(c))

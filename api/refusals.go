@@ -7,7 +7,6 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/gemello/gemello/api/rest"
@@ -46,33 +45,24 @@ type RefusedSignIn struct {
 // reportedRefusal is a refusal on its way to another node, which needs NamesOther although clients do not.
 type reportedRefusal struct {
 	RefusedSignIn
-	Mark *bool `json:"namesOther"` // nil if the sender is an earlier release
+	Mark bool `json:"namesOther"`
 }
 
 func reportRefusals(list []RefusedSignIn) []reportedRefusal {
 	report := make([]reportedRefusal, len(list))
 	for i := range list {
-		report[i] = reportedRefusal{list[i], &list[i].NamesOther}
+		report[i] = reportedRefusal{list[i], list[i].NamesOther}
 	}
 	return report
 }
 
-// appendReported appends the refusals of another node. Without a mark, the text of the reason decides.
+// appendReported appends the refusals of another node.
 func appendReported(list []RefusedSignIn, report []reportedRefusal) []RefusedSignIn {
 	for _, r := range report {
-		if r.Mark != nil {
-			r.NamesOther = *r.Mark
-		} else {
-			r.NamesOther = decodeUnmarkedReason(r.Reason)
-		}
+		r.NamesOther = r.Mark
 		list = append(list, r.RefusedSignIn)
 	}
 	return list
-}
-
-// decodeUnmarkedReason reports whether a reason from a release that sends no mark can name another device.
-func decodeUnmarkedReason(reason string) (namesOther bool) {
-	return strings.Contains(reason, "gateway")
 }
 
 // maxRefusals is how many refused sign-ins are remembered, and so returned.

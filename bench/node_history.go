@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-
-	"github.com/gemello/gemello/api/client"
 )
 
 // MergeHistory has the node copy all records to its history and merge the files, and waits until that
@@ -15,9 +13,6 @@ import (
 func (n *Node) MergeHistory(ctx context.Context) error {
 	var history struct{ Enabled bool }
 	err := n.Call(ctx, http.MethodGet, "/history", nil, &history)
-	if client.StatusOf(err) == http.StatusNotFound { // an older build, which is the baseline
-		return nil
-	}
 	if err == nil && history.Enabled {
 		err = n.Admin.Call(ctx, http.MethodPost, "/history/flush", url.Values{"merge": {"true"}}, nil, nil, nil)
 	}

@@ -12,7 +12,7 @@ const (
 	identityFormat  = 2
 	changeFormat    = 1
 	twinFormat      = 1
-	twinWithHistory = 2 // only for a twin that has a history of tags, because earlier builds cannot read it
+	twinWithHistory = 2 // only for a twin that has a history of tags
 )
 
 // decoder reads stored bytes; the first fault sticks. Strings refer to one copy

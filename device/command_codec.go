@@ -13,7 +13,7 @@ const (
 	queueFormat   = 3
 	contentFormat = 1
 
-	queueWithTopics     = 4 // only for a queue that has a command with an MQTT topic, so that earlier builds read the others
+	queueWithTopics     = 4 // only for a queue that has a command with an MQTT topic
 	queueWithoutPackets = 2 // of before deliveries had packet ids
 )
 

@@ -99,9 +99,9 @@ type Command struct {
 	Packet uint16
 	Again  bool
 
-	Sequence   int64     // rises with each command of a device
-	Enqueued   time.Time // zero, and the other two unknown, from a node of an earlier version
-	Deliveries int       // with this one
+	Sequence   int64 // rises with each command of a device
+	Enqueued   time.Time
+	Deliveries int // with this one
 }
 
 // Feature is what a client can be sent beside answers, once it asks for it.

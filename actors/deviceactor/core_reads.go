@@ -86,7 +86,7 @@ type connectedDevice struct {
 	Connected  bool
 	Session    string // of the newest connection in the log
 	Desired    int64
-	NoCommands bool // its queue is empty; earlier releases never say so
+	NoCommands bool // its queue is empty
 }
 
 type connectedDevices struct {

@@ -95,7 +95,7 @@ type Sender struct {
 	DeviceExists, Disabled, IoTEdge bool
 	Scope                           string // of an edge device
 	ParentScopes                    []string
-	StatusUpdated                   time.Time // zero if the status never changed, or if an earlier release answers
+	StatusUpdated                   time.Time // zero if the status never changed
 	LastDeletion                    time.Time // of an earlier device with the ID; zero if there was none
 }
 

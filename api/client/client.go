@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"sync/atomic"
 	"time"
 )
 
@@ -44,12 +45,17 @@ type Options struct {
 	OnRequest func(http.Header)
 	// OnResponse receives the headers of each successful API response.
 	OnResponse func(http.Header)
+	// CheckVersion makes requests fail with [ErrTooOld] if the node is too old. The node has changed nothing then.
+	CheckVersion bool
+	// ReadOnly tells the check of the version that no request changes anything, whatever its method.
+	ReadOnly bool
 }
 
 // Client calls the admin API of one node. It is safe for concurrent use.
 type Client struct {
 	opts      Options
 	transport *http.Transport
+	accepted  *atomic.Bool // the node has passed the check of its version
 }
 
 // New returns a client for the node at opts.URL. It does not connect yet.
@@ -58,7 +64,7 @@ func New(opts Options) (*Client, error) {
 	if err := CheckURL(opts.URL); err != nil {
 		return nil, err
 	}
-	return &Client{opts: opts, transport: &http.Transport{
+	return &Client{opts: opts, accepted: new(atomic.Bool), transport: &http.Transport{
 		DialContext:           opts.Dial,
 		TLSClientConfig:       opts.TLS,
 		ResponseHeaderTimeout: Timeout,
@@ -85,7 +91,7 @@ func (c *Client) URL() string { return c.opts.URL }
 func (c *Client) WithoutTimeout() *Client {
 	t := c.transport.Clone()
 	t.ResponseHeaderTimeout = 0
-	return &Client{opts: c.opts, transport: t}
+	return &Client{opts: c.opts, transport: t, accepted: c.accepted}
 }
 
 // Close closes idle connections.
@@ -170,22 +176,32 @@ func (c *Client) newRequest(ctx context.Context, method, path string, query url.
 
 // send returns the response to an API request, or an *Error if the node rejects the request.
 func (c *Client) send(req *http.Request) (*http.Response, error) {
-	resp, err := c.do(req)
+	do := c.do
+	if c.opts.CheckVersion && !c.accepted.Load() {
+		do = c.doChecked
+	}
+
+	resp, err := do(req)
 	if err != nil {
 		return nil, err
 	}
 	if resp.StatusCode >= 300 {
 		defer resp.Body.Close()
-		e := ReadError(resp)
-		if e.Status == http.StatusUnauthorized && c.opts.TokenHint != "" {
-			e.Message += "; " + c.opts.TokenHint
-		}
-		return nil, e
+		return nil, c.refusal(resp)
 	}
 	if c.opts.OnResponse != nil {
 		c.opts.OnResponse(resp.Header)
 	}
 	return resp, nil
+}
+
+// refusal reads the body of a failed response. The caller closes the body.
+func (c *Client) refusal(resp *http.Response) *Error {
+	e := ReadError(resp)
+	if e.Status == http.StatusUnauthorized && c.opts.TokenHint != "" {
+		e.Message += "; " + c.opts.TokenHint
+	}
+	return e
 }
 
 // Probe gets an endpoint that needs no token, such as /healthz, and returns the

@@ -24,8 +24,7 @@ const (
 // Versions of the stored form.
 const (
 	storedVersion = 1
-	// issuingVersion is for an enrollment that issues certificates. An older node refuses such an
-	// enrollment, and so cannot store it again without the option.
+	// issuingVersion is for an enrollment that issues certificates.
 	issuingVersion = 2
 )
 

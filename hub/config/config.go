@@ -55,8 +55,6 @@ type Config struct {
 	// Origin says where each key that is not a default was set: "F:LINE",
 	// "--flag" or "GEMELLO_NAME".
 	Origin map[string]string
-	// Warnings describe what the configuration file should not contain, although a node starts with it.
-	Warnings []string
 }
 
 // LogConfig says where the log is. Without Kafka seeds the node runs its own

@@ -130,7 +130,6 @@ func (c *Config) readFile(file string) error {
 	if err != nil || root == nil {
 		return err
 	}
-	c.dropPrintedLimits(file, root)
 	return DecodeNode(file, "", root, reflect.ValueOf(c).Elem(), c.Origin)
 }
 

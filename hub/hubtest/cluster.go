@@ -33,7 +33,8 @@ type Cluster struct {
 	Announce func(*peers.Member) // changes what a node that starts says of itself; nil: nothing
 	Busy     atomic.Int32        // how many of the next one-way messages find their link busy
 
-	CommitEvery time.Duration // of a node that starts; 0: 20 ms
+	Dirs        map[string]string // of the nodes of StartTogether, by name; missing: a new one
+	CommitEvery time.Duration     // of a node that starts; 0: 20 ms
 
 	// Wrap, if not nil, wraps the device actors of a node that starts.
 	Wrap func(actors.Cluster) actors.Cluster
@@ -55,7 +56,7 @@ func (s *Cluster) StartTogether(names ...string) {
 	proceed := sync.OnceFunc(func() { close(met) })
 	defer proceed()
 	for _, name := range names {
-		s.launch(name, s.T.TempDir(), met)
+		s.launch(name, cmp.Or(s.Dirs[name], s.T.TempDir()), met)
 	}
 	Eventually(s.T, "links between all nodes", s.linked)
 	proceed()

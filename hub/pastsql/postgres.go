@@ -19,7 +19,7 @@ import (
 // Postgres is the name of PostgreSQL's dialect.
 const Postgres = "postgres"
 
-// DialectHeader confirms [Postgres] in a response, because a node of an earlier release ignores the dialect.
+// DialectHeader confirms [Postgres] in a response.
 const DialectHeader = "x-gemello-dialect"
 
 // ParseDialect reports whether a name, which may be empty, is [Postgres].

@@ -200,7 +200,7 @@ func insertLength(b []byte, from int) []byte {
 
 // Versions of a stored device.
 const (
-	deviceWithLatest      = 5 // only for a device that has latest values, because earlier builds cannot read it
+	deviceWithLatest      = 5 // only for a device that has latest values
 	deviceFormat          = 4
 	deviceWithoutSessions = 3 // of before sessions outlived the node
 )

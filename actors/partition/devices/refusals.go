@@ -18,8 +18,7 @@ import (
 //
 //   - Accepted requests cost no state. A request was accepted if it names a list, the core has passed
 //     its offset, and the list neither holds that offset nor has forgotten it.
-//   - Requests name a list only when all nodes store refusals. Otherwise a refusal by an older node
-//     would later count as accepted.
+//   - The requests of releases that stored no refusals name no list, so they never count as accepted here.
 //   - A full list forgets its oldest refusals. Devices and sinks retry all day, so they have a list of
 //     their own and cannot push out the refusals of users and services.
 

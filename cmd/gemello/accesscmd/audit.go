@@ -40,7 +40,7 @@ func NewAuditCmd(a *cli.App) *cobra.Command {
 		}
 		q := url.Values{}
 		if err := cli.SetTime(q, "since", *since, time.Now()); err != nil {
-			return cli.AsFailure(err)
+			return err
 		}
 		for name, v := range map[string]string{"device": *device, "actor": *actor} {
 			if v != "" {
@@ -110,7 +110,7 @@ func fieldChangeText(detail json.RawMessage) string {
 	return text + cli.UnlessEmpty(" of the sensor %s", change.Sensor)
 }
 
-// outcomeText marks a request unless the hub accepted it. Nodes of earlier releases send no outcome.
+// outcomeText marks a request unless the hub accepted it.
 func outcomeText(outcome, reason string) string {
 	switch outcome {
 	case "accepted":

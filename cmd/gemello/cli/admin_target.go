@@ -122,6 +122,8 @@ func (f *AdminFlags) ConnectWith(t AdminTarget, l logins.Login) (*AdminClient, e
 // Connect returns a client that sends a token. hint says what to do if the node refuses the token.
 func (f *AdminFlags) Connect(t AdminTarget, token, hint string) (*AdminClient, error) {
 	opts := client.Options{URL: t.URL, Token: token, TokenHint: hint, OnRequest: f.positions.ask, OnResponse: f.noteResponse}
+	opts.CheckVersion = token != "" // a node tells its version only to a user, and a login changes nothing before it has one
+	opts.ReadOnly = f.Cmd != nil && IsReadOnly(f.Cmd)
 	if f.App != nil { // nil for a client that no command line has created
 		opts.Dial = sockets.DialOrNil(f.App.Network)
 	}

@@ -29,8 +29,8 @@ func (f *AdminFlags) WarnAbout(prefix, kind, condition string) {
 	}
 }
 
-// CheckConditions returns the warnings as lines, the first time that it is called. It ignores errors:
-// an older node lacks the call, and the command's own request reports an invalid condition.
+// CheckConditions returns the warnings as lines, the first time that it is called. It ignores errors,
+// because the command's own request reports an invalid condition.
 func (f *AdminFlags) CheckConditions(ctx context.Context, c *AdminClient) (lines string) {
 	for _, given := range f.conditions {
 		var found conditions.Response

@@ -30,8 +30,6 @@ type Download struct {
 	Output   string // the value of --output
 	Name     string // a suggestion for the file's name, without its extension
 	Describe func(rows int64) string
-	// Accept, if not nil, can refuse a response before any output.
-	Accept func(http.Header) error
 	// Report, if not nil, is called with the summary of a complete download.
 	Report func(summary []byte)
 }
@@ -105,11 +103,6 @@ func (f *AdminFlags) receive(ctx context.Context, c *AdminClient, d *Download, w
 		return status, err
 	}
 	defer resp.Body.Close()
-	if d.Accept != nil {
-		if err := d.Accept(resp.Header); err != nil {
-			return status, err
-		}
-	}
 	if d.Format != FormatTable {
 		return export.ReadFrames(resp.Body, w, f.App.Progress.Bar)
 	}

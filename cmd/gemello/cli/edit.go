@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -15,7 +14,6 @@ import (
 
 	"github.com/pmezard/go-difflib/difflib"
 
-	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/api/resourceapi"
 	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/internal/printable"
@@ -27,18 +25,11 @@ func (f *AdminFlags) AddDryRun() {
 }
 
 // Edit makes a call that changes resources, or its dry run. It decodes the response into out, which may be nil,
-// and returns the effects. A hub of an earlier release reports no effects.
+// and returns the effects.
 func (f *AdminFlags) Edit(ctx context.Context, c *AdminClient, method, path string, query url.Values, body, out any) ([]*resource.Effect, error) {
 	q := url.Values{}
 	maps.Copy(q, query)
 	if f.DryRun {
-		// An earlier release would ignore the parameter, and make the change.
-		err := c.Call(ctx, http.MethodGet, "/resources", url.Values{"kind": {string(resource.Routing)}}, nil, nil, nil)
-		if client.StatusOf(err) == http.StatusNotFound {
-			return nil, errors.New("the hub's version does not support --dry-run for this command; upgrade the hub")
-		} else if err != nil {
-			return nil, err
-		}
 		q.Set("dryRun", "true")
 	}
 	var raw json.RawMessage

@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/gemello/gemello/features/alarms/conditions"
-	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/windows"
 )
@@ -43,9 +42,6 @@ func (s *ConfigSource) Load() (*config.Config, error) {
 	c, err := from.Load()
 	if err != nil {
 		return nil, err
-	}
-	for _, warning := range c.Warnings {
-		hub.NewLogger(c.Logging, s.App.Stderr).Warn(warning)
 	}
 	return c, c.ValidateAlarms(conditions.Check)
 }

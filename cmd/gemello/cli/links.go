@@ -15,7 +15,7 @@ import (
 )
 
 // Links returns the rows "origin", "reads" and "used by" for a show command, as labels and values. It leaves out
-// empty rows, and has none for a limited user or a hub of an earlier release.
+// empty rows, and has none for a limited user or an unknown resource.
 func (c *AdminClient) Links(ctx context.Context, ref resource.Ref) (rows [][2]string) {
 	var d resourceapi.Detail
 	err := c.Call(ctx, http.MethodGet, "/resources/"+string(ref.Kind)+"/"+url.PathEscape(ref.Name), nil, nil, nil, &d)

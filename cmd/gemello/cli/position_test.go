@@ -23,6 +23,7 @@ func positionAdmin(t *testing.T) (url string, after *[]string) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		*after = append(*after, r.Header.Get("x-gemello-after"))
 		n++
+		cmdtest.AnnounceLevel(w)
 		w.Header().Set("x-gemello-log-position", fmt.Sprintf("0:%d,1:%d", 10+n, 20-n))
 		switch {
 		case strings.HasSuffix(r.URL.Path, "/methods"):

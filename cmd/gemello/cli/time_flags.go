@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"errors"
 	"net/url"
 	"time"
 
@@ -46,10 +45,6 @@ func TimeRange(from, to string, now time.Time) (url.Values, error) {
 	}
 	return q, SetTime(q, "to", to, now)
 }
-
-// AsFailure makes a usage error exit with code 1 instead of 2. Released versions of audit and twin
-// let the node reject an invalid time, and scripts may depend on that exit code.
-func AsFailure(usage error) error { return errors.New(usage.Error()) }
 
 // PastFlags are the flags that the commands history and sql share.
 type PastFlags struct {

@@ -8,20 +8,15 @@ import (
 	"github.com/gemello/gemello/cmd/gemello/cmdtest"
 )
 
-func TestAnInvalidTimeKeepsItsReleasedExitCode(t *testing.T) {
+func TestAnInvalidTimeIsAUsageError(t *testing.T) {
 	f := cmdtest.NewFakeAdmin(t)
-	for command, want := range map[string]int{
-		"audit --since":       cli.ExitFailed,
-		"twin get d --at":     cli.ExitFailed,
-		"twin log d --from":   cli.ExitFailed,
-		"twin log d --to":     cli.ExitFailed,
-		"twin diff d --from":  cli.ExitFailed,
-		"tail t --since":      cli.ExitUsage,
-		"topic export t --to": cli.ExitUsage,
+	for _, command := range []string{
+		"audit --since", "twin get d --at", "twin log d --from", "twin log d --to", "twin diff d --from",
+		"tail t --since", "topic export t --to",
 	} {
 		code, _, stderr := f.Run(t, "", strings.Fields(command+" noon")...)
-		if code != want || !strings.Contains(stderr, `"noon"`) || !strings.Contains(stderr, "-1d") {
-			t.Errorf("%s noon: code %d, stderr %q; want code %d", command, code, stderr, want)
+		if code != cli.ExitUsage || !strings.Contains(stderr, `"noon"`) || !strings.Contains(stderr, "-1d") {
+			t.Errorf("%s noon: code %d, stderr %q", command, code, stderr)
 		}
 	}
 }

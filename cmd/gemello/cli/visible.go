@@ -60,6 +60,6 @@ func UnlessEmpty(format, value string) string {
 // WarnOfUnlistedNodes names the nodes that are missing from a list that all nodes contribute to.
 func WarnOfUnlistedNodes(w io.Writer, nodes []string) {
 	for _, node := range nodes {
-		PrintWrapped(w, "warning: node %q is not listed, because it did not respond or runs an earlier version\n", node)
+		PrintWrapped(w, "warning: node %q is not listed, because it did not respond\n", node)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/hub/datadir"
 )
@@ -28,6 +29,9 @@ type FakeAdmin struct {
 	Calls   []string // "METHOD path?query body"
 	Headers []http.Header
 }
+
+// AnnounceLevel makes the response of a test's server pass a command's check of the version.
+func AnnounceLevel(w http.ResponseWriter) { w.Header().Set(client.HeaderLevel, "8") }
 
 func NewFakeAdmin(t *testing.T) *FakeAdmin {
 	t.Helper()
@@ -106,6 +110,12 @@ func NewFakeAdmin(t *testing.T) *FakeAdmin {
 			refuse(w, 401, "Unauthorized", "wrong token")
 			return
 		}
+		AnnounceLevel(w)
+		if strings.HasSuffix(r.URL.Path, "/version/dismissal") { // the check of the version is no call of the command
+			w.WriteHeader(http.StatusMethodNotAllowed)
+			return
+		}
+
 		body, _ := io.ReadAll(r.Body)
 		r.Body = io.NopCloser(strings.NewReader(string(body)))
 		call := r.Method + " " + r.URL.EscapedPath()

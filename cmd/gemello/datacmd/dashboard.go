@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/dashboards/dashboardapi"
@@ -86,27 +85,15 @@ func readDashboards(a *cli.App, files []string) (all []*definition.Dashboard, _ 
 
 // applyDashboard stores a dashboard, and prints its warnings.
 func applyDashboard(ctx context.Context, f *cli.AdminFlags, c *cli.AdminClient, d *definition.Dashboard) (appliedFile, error) {
-	var before, after dashboardapi.Response
+	var after dashboardapi.Response
 	path, out := "/dashboards/"+d.Name, appliedFile{Name: d.Name, Result: resource.Updated}
-	if err := c.Call(ctx, http.MethodGet, path, nil, nil, nil, &before); err != nil && client.StatusOf(err) != http.StatusNotFound {
-		return out, err
-	}
 	effects, err := f.Edit(ctx, c, http.MethodPut, path, nil, d, &after)
 	if err != nil {
 		return out, err
 	}
 	warnOfDashboard(f.App, &after)
-	switch {
-	case len(after.Audience) != len(d.Audience) || after.TimeZone != d.TimeZone: // an older node ignores these keys
-		return out, fmt.Errorf("the node is too old for audience and timeZone, and has stored the dashboard %s without them; delete the dashboard, or upgrade the node and apply the file again", d.Name)
-	case d.UsesPostgres() && !after.UsesPostgres():
-		return out, fmt.Errorf("the node is too old for dialect, and has stored the dashboard %s with queries that can give other results; delete the dashboard, or upgrade the node and apply the file again", d.Name)
-	case len(effects) > 0:
+	if len(effects) > 0 {
 		out.Result, out.Effects = effects[0].Result, effects
-	case before.ETag == "":
-		out.Result = resource.Created
-	case before.ETag == after.ETag:
-		out.Result = resource.Unchanged
 	}
 	return out, nil
 }

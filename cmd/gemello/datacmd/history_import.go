@@ -72,11 +72,6 @@ func newHistoryImportCmd(a *cli.App) *cobra.Command {
 			return err
 		}
 		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			if o.Raw { // an older node would ignore raw and dryRun, and store the rows as readings
-				if err := c.Call(ctx, http.MethodGet, "/history/imports", nil, nil, nil, new(editapi.List)); err != nil {
-					return fmt.Errorf("cannot check that the node supports --raw: %w", err)
-				}
-			}
 			batch, result, err := editapi.ReadBatch(data, editapi.BatchOptions{
 				Options: o, LookUp: senderLookUp(ctx, c), Now: time.Now(), MaxBytes: maxImportMemory,
 				OnReading: func() { a.Progress.Add(1, "readings") },

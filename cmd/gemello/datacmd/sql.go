@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
-	"net/http"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -91,11 +89,11 @@ func newSQLCmd(a *cli.App) *cobra.Command {
 		if cmd.Flags().Changed("by") {
 			body["by"] = p.By
 		}
-		if *allVersions { // a node of an earlier release does not know the member
+		if *allVersions {
 			body["allVersions"] = true
 		}
 		if postgres {
-			body["dialect"], body["timeZone"], d.Accept = *dialect, *zone, confirmDialect
+			body["dialect"], body["timeZone"] = *dialect, *zone
 		}
 		if err := payloadSettings(body); err != nil {
 			return err
@@ -106,13 +104,6 @@ func newSQLCmd(a *cli.App) *cobra.Command {
 		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error { return f.Save(ctx, c, &d) })
 	}
 	return cmd
-}
-
-func confirmDialect(h http.Header) error {
-	if h.Get(pastsql.DialectHeader) != pastsql.Postgres {
-		return errors.New("the node is too old for --dialect postgres; upgrade the node, or send the query to its PostgreSQL port")
-	}
-	return nil
 }
 
 // printRange prints the range in a query's summary, because the rows do not show what they leave out.

@@ -125,7 +125,7 @@ func newDeviceCreateCmd(a *cli.App) *cobra.Command {
 				}
 			}
 			var made json.RawMessage
-			if err := createWithTwin(ctx, c, args[0], module, body, twin, &made); err != nil {
+			if err := createIdentity(ctx, c, args[0], module, body, twin, &made); err != nil {
 				return err
 			}
 			if f.JSON {
@@ -138,27 +138,12 @@ func newDeviceCreateCmd(a *cli.App) *cobra.Command {
 	return cmd
 }
 
-// createWithTwin creates a device or module, and decodes its identity into made. A node of an earlier release
-// ignores initialTwin, so a twin that is still empty gets its values in a second step.
-func createWithTwin(ctx context.Context, c *cli.AdminClient, id, module string, body, twin map[string]any, made any) error {
+// createIdentity creates a device or module with its first twin, and decodes its identity into made.
+func createIdentity(ctx context.Context, c *cli.AdminClient, id, module string, body, twin map[string]any, made any) error {
 	if len(twin) > 0 {
 		body["initialTwin"] = twin
 	}
-	err := c.Call(ctx, "PUT", cli.DevicePath(id)+cli.ModulePath(module), nil, cli.CreateOnly(), body, made)
-	if err != nil || len(twin) == 0 {
-		return err
-	}
-	stored := map[string]any{}
-	path := twinPath(id) + cli.ModulePath(module)
-	err = c.Call(ctx, "GET", path, nil, nil, nil, &stored)
-	tags, _ := stored["tags"].(map[string]any)
-	if _, differs := patched(stored, twin); err == nil && differs && len(tags) == 0 {
-		err = c.Call(ctx, "PATCH", path, nil, nil, twin, &stored)
-	}
-	if err != nil {
-		return fmt.Errorf("%s was created, but its twin may be empty: %w", id, err)
-	}
-	return nil
+	return c.Call(ctx, "PUT", cli.DevicePath(id)+cli.ModulePath(module), nil, cli.CreateOnly(), body, made)
 }
 
 func newDeviceShowCmd(a *cli.App) *cobra.Command {
@@ -288,7 +273,7 @@ func newDeviceListCmd(a *cli.App) *cobra.Command {
 		}
 		var sensors sensorapi.List
 		l.BeforeTable = func(ctx context.Context, c *cli.AdminClient) {
-			_ = c.Call(ctx, "GET", "/sensors", nil, nil, nil, &sensors) // edge gateways and older nodes lack the route
+			_ = c.Call(ctx, "GET", "/sensors", nil, nil, nil, &sensors) // edge gateways lack the route
 		}
 		return cli.PrintList(l, "DEVICE\tSTATUS\tCONNECTION\tAUTHENTICATION\tLAST ACTIVITY", func(w cli.Table, d *cli.DeviceSummary) {
 			if _, is := slices.BinarySearch(sensors.DeviceIDs, d.DeviceID); is && d.ConnectionState != "Connected" {

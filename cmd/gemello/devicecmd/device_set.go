@@ -65,7 +65,7 @@ func newDeviceSetCmd(a *cli.App) *cobra.Command {
 	return cmd
 }
 
-// deviceType returns the zero value if the device has no type, or if the node runs a release without types.
+// deviceType returns the zero value if the device has no type, or if the node is an edge gateway.
 func deviceType(ctx context.Context, c *cli.AdminClient, id, module string) (typeapi.DeviceType, error) {
 	var out typeapi.DeviceType
 	query := url.Values{"clock": {"true"}}

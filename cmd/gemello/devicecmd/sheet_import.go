@@ -115,7 +115,7 @@ func (r *sheetRow) send(ctx context.Context, c *cli.AdminClient, update bool) er
 	var identity, twin map[string]any
 	defer func() { r.key = primaryKey(identity) }()
 	path := cli.DevicePath(r.ID)
-	if err := createWithTwin(ctx, c, r.ID, "", maps.Clone(r.Identity), r.Twin, &identity); client.StatusOf(err) != http.StatusConflict {
+	if err := createIdentity(ctx, c, r.ID, "", maps.Clone(r.Identity), r.Twin, &identity); client.StatusOf(err) != http.StatusConflict {
 		r.changed = true
 		return err
 	}

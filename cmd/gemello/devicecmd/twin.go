@@ -34,7 +34,7 @@ func newTwinGetCmd(a *cli.App) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		q := url.Values{}
 		if err := cli.SetTime(q, "at", *at, time.Now()); err != nil {
-			return cli.AsFailure(err)
+			return err
 		}
 		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
 			if *at == pasttime.Start {

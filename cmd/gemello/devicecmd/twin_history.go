@@ -26,7 +26,7 @@ func newTwinLogCmd(a *cli.App) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		q, err := cli.TimeRange(*from, *to, time.Now())
 		if err != nil {
-			return cli.AsFailure(err)
+			return err
 		}
 		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
 			c = c.Patient()
@@ -54,7 +54,7 @@ func newTwinDiffCmd(a *cli.App) *cobra.Command {
 		}
 		q, err := cli.TimeRange(*from, *to, time.Now())
 		if err != nil {
-			return cli.AsFailure(err)
+			return err
 		}
 		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
 			if *from == pasttime.Start {

@@ -13,9 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/cmd/gemello/cli"
-	"github.com/gemello/gemello/features/problems/causes"
 	"github.com/gemello/gemello/features/problems/problemapi"
 	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/internal/printable"
@@ -40,7 +38,7 @@ func NewProblemsCmd(a *cli.App) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
 			var list problemapi.List
-			if err := readProblems(ctx, c, &list); err != nil {
+			if err := c.Call(ctx, http.MethodGet, "/problems", nil, nil, nil, &list); err != nil {
 				return err
 			}
 			if f.JSON {
@@ -79,26 +77,6 @@ func newDismissalCmd(a *cli.App, verb, method, done string) *cobra.Command {
 		})
 	}
 	return cmd
-}
-
-// readProblems gets the list. A node of an earlier release has none, so its health has to do.
-func readProblems(ctx context.Context, c *cli.AdminClient, list *problemapi.List) error {
-	err := c.Call(ctx, http.MethodGet, "/problems", nil, nil, nil, list)
-	if client.StatusOf(err) != http.StatusNotFound {
-		return err
-	}
-
-	var report nodeHealth
-	if err := health(ctx, c, &report); err != nil {
-		return err
-	}
-
-	facts := causes.Facts{Now: time.Now(), Nodes: []causes.NodeHealth{causes.HealthOf("", report.Components)}}
-	*list = problemapi.List{
-		Problems: append([]problemapi.Entry{}, facts.Problems()...), Dismissed: []problemapi.Entry{},
-		Unchecked: map[string]string{"pipelines, alarm rules and devices": "the node runs an earlier version"},
-	}
-	return nil
 }
 
 // problemView says how to print the list.

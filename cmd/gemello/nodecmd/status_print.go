@@ -3,7 +3,6 @@ package nodecmd
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"maps"
@@ -67,10 +66,10 @@ func summary(ctx context.Context, c *cli.AdminClient) (*nodeSummary, error) {
 	if err := c.Call(ctx, http.MethodGet, "/status", nil, nil, nil, &s.Status); err != nil {
 		return nil, err
 	}
-	if err := health(ctx, c, &s.Health); err != nil {
+	if err := c.Call(ctx, http.MethodGet, "/health", nil, nil, nil, &s.Health); err != nil {
 		return nil, err
 	}
-	if err := readProblems(ctx, c, &s.List); err != nil {
+	if err := c.Call(ctx, http.MethodGet, "/problems", nil, nil, nil, &s.List); err != nil {
 		s.List = problemapi.List{Problems: []problemapi.Entry{}, Dismissed: []problemapi.Entry{}, Unchecked: map[string]string{"problems": err.Error()}}
 	}
 	if c.Run != nil {
@@ -94,7 +93,7 @@ func summary(ctx context.Context, c *cli.AdminClient) (*nodeSummary, error) {
 		s.Unknown["pipelines"] = cause
 	}
 	s.Pipelines = list.Pipelines
-	// A node of an earlier release has no sinks. The problems of sinks are also in the health report.
+	// An error is ignored, because the problems of sinks are also in the health report.
 	s.Sinks, _ = c.Sinks(ctx, "")
 	if c.Call(ctx, http.MethodGet, "/history", nil, nil, nil, &s.History) != nil { // likewise, and a gateway has no history
 		s.History = nil
@@ -124,23 +123,6 @@ type nodeSummary struct {
 type nodeHealth struct {
 	Status     api.Condition   `json:"status"`
 	Components []api.Component `json:"components"`
-}
-
-// health reads the node's health report. A node of an earlier release has only /healthz, which
-// answers with the same body whether all is well or not.
-func health(ctx context.Context, c *cli.AdminClient, out *nodeHealth) error {
-	if c.Call(ctx, http.MethodGet, "/health", nil, nil, nil, out) == nil {
-		return nil
-	}
-	resp, err := c.Probe(ctx, "/healthz")
-	if err != nil {
-		return err
-	}
-	defer resp.Body.Close()
-	if err := json.NewDecoder(io.LimitReader(resp.Body, client.MaxResponseBytes)).Decode(out); err != nil {
-		return fmt.Errorf("cannot decode the node's health report: %w", err)
-	}
-	return nil
 }
 
 func (s *nodeSummary) print(w io.Writer, now time.Time) error {

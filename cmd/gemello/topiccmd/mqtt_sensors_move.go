@@ -161,13 +161,9 @@ func (m *move) takeSteps(ctx context.Context) (out moved, _ error) {
 		return out, err
 	}
 
-	// The dry run fails before the first copy if the void would. An older node would ignore the void's limits.
-	trial, err := m.void(ctx, originals, true)
-	if err != nil {
+	// The dry run fails before the first copy if the void would.
+	if _, err := m.void(ctx, originals, true); err != nil {
 		return out, err
-	}
-	if trial.Messages == 0 {
-		return out, errors.New("the node is too old to move readings; upgrade it")
 	}
 
 	warnings, err := m.copy(ctx, originals, series)

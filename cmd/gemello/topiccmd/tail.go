@@ -63,9 +63,6 @@ func NewTailCmd(a *cli.App) *cobra.Command {
 			}
 			n := 0
 			err = c.Tail(ctx, topic, options, func(line []byte) error {
-				if err := checkBefore(line, options.To); err != nil {
-					return err
-				}
 				if !isSkipped(line) {
 					n++
 				}

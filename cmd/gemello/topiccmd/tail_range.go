@@ -1,8 +1,6 @@
 package topiccmd
 
 import (
-	"encoding/json"
-	"errors"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -49,13 +47,4 @@ func addTailRangeFlags(cmd *cobra.Command) func(*cli.TailOptions) error {
 		o.To, err = cli.ParseTimeFlag("to", *to, now)
 		return err
 	}
-}
-
-// checkBefore detects a node that is too old to know --to, and has sent a later record.
-func checkBefore(line []byte, to time.Time) error {
-	var record struct{ Timestamp time.Time }
-	if !to.IsZero() && json.Unmarshal(line, &record) == nil && !record.Timestamp.Before(to) {
-		return errors.New("the node has ignored --to, because it runs an older build; upgrade the node, or use gemello topic export")
-	}
-	return nil
 }

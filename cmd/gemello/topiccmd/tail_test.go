@@ -40,6 +40,7 @@ func TestTailEndsWithItsContext(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 	defer cancel()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		cmdtest.AnnounceLevel(w)
 		fmt.Fprintln(w, "{}")
 		w.(http.Flusher).Flush()
 		cancel()
@@ -78,6 +79,7 @@ func TestTailWarnsOnlyAboutFieldsThatNoDeviceHasSent(t *testing.T) {
 		"/api/v1/topics/devices/fields":        `{"records":1,"fields":[{"path":["temperature"]}]}`,
 	}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		cmdtest.AnnounceLevel(w)
 		fmt.Fprint(w, answers[r.URL.Path])
 	}))
 	defer server.Close()

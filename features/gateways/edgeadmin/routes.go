@@ -68,7 +68,7 @@ func (h handlers) deploy(ctx context.Context, c *rest.Call) error {
 	})
 }
 
-// checkDeployment has its own route, because an older node would ignore a parameter and deploy.
+// checkDeployment has its own route, so that a check can never deploy.
 func (h handlers) checkDeployment(ctx context.Context, c *rest.Call) error {
 	return withManifest(c, func(id string, manifest []byte) (Deployed, error) {
 		return h.deployments.Check(ctx, id, manifest)

@@ -29,8 +29,8 @@ type scripted struct {
 	receiver *Receiver
 	senders  map[device.Ref]registry.Sender
 
-	old, nodeGone bool
-	appending     func([]registry.Forwarded) error // runs before each append, which an error fails
+	nodeGone  bool
+	appending func([]registry.Forwarded) error // runs before each append, which an error fails
 
 	mu       sync.Mutex // guards the following
 	log      []registry.Forwarded

@@ -45,7 +45,7 @@ func (r *Registry) cancel(ctx context.Context, c *rest.Call) error {
 	}
 	switch {
 	case len(found.Queries) == 0 && len(found.MissingNodes) > 0:
-		return fmt.Errorf("cannot find the query %q, because these nodes did not respond or run an earlier version: %s; try again%.0w",
+		return fmt.Errorf("cannot find the query %q, because these nodes did not respond: %s; try again%.0w",
 			id, strings.Join(found.MissingNodes, ", "), device.ErrUnavailable)
 	case len(found.Queries) == 0:
 		return fmt.Errorf("no query has the ID %.40q, so it may have ended; run gemello sql list to see the current queries%.0w", id, device.ErrNoObject)
