@@ -21,7 +21,7 @@ func (n *Node) join(o *host.GroupOptions) error {
 	n.backlogs.dropped = func() { n.CountRefused() }
 	n.peers, err = n.options.Peers(PeerNeeds{
 		Hub:   id,
-		Self:  peers.Member{Process: n.life, Node: n.options.Node, Weight: n.options.Weight, Zone: n.options.Zone, Formats: peers.ReleasedFormats, Level: n.level()},
+		Self:  peers.Member{Process: n.life, Node: n.options.Node, Weight: n.options.Weight, Zone: n.options.Zone, Formats: peers.ReleasedFormats, Level: buildLevel},
 		Known: func() []string { return n.settings.Advertised(n.now()) },
 		Handle: func(in *peers.Incoming) {
 			<-ready

@@ -164,7 +164,6 @@ func (n *Node) start(ctx, feeds context.Context, adopt bool) error {
 	groupOptions.BeforeActions = n.topicsBeforeActions
 	groupOptions.Snapshots = host.SnapshotOptions{
 		Topic: eventlog.SnapshotsTopic(n.options.Hub, n.options.Partitions), Rescue: n.findRescuer,
-		Ready: func() bool { return true },
 	}
 	if n.options.Peers != nil {
 		if err := n.join(&groupOptions); err != nil {

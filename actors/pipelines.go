@@ -32,7 +32,6 @@ func (n *Node) openPipelines(feed *host.Feed) {
 		Shuffles:       eventlog.ShuffleTopics(o.Hub, o.Partitions, o.Topics),
 		Twins:          n.twins,
 		Schemas:        schemas,
-		SchemasReady:   n.schemasReady,
 		Enrichments:    func() []twinhistory.Enrichment { return routing().Routing.BuiltinEnrichments(o.Hub) },
 		CurrentTwin:    n.Registry.Twin,
 		ListeningSince: n.outages.ListeningSince,

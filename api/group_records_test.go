@@ -81,21 +81,14 @@ func TestFilesAndRefusalsAreThoseOfTheGroup(t *testing.T) {
 
 func TestReasonsFromOtherNodesAreHiddenIfTheyNameAnotherDevice(t *testing.T) {
 	sent := []RefusedSignIn{{Reason: "gateway-1 is disabled"}, {Reason: "parent is disabled", NamesOther: true}}
-	for name, tt := range map[string]struct {
-		report any
-		want   [2]string
-	}{
-		"with marks":              {reportRefusals(sent), [2]string{sent[0].Reason, gatewayReason}},
-		"from an earlier release": {sent, [2]string{gatewayReason, sent[1].Reason}},
-	} {
-		var report []reportedRefusal
-		if err := json.Unmarshal(rest.Marshal(tt.report), &report); err != nil {
-			t.Fatal(err)
-		}
-		view := ingroup.NewView(new(group.Group), func(string) (bool, error) { return true, nil })
-		got, err := refusalsOf(view, wholePast, appendReported(nil, report), 2)
-		if err != nil || len(got) != 2 || [2]string{got[0].Reason, got[1].Reason} != tt.want {
-			t.Errorf("%s: the refusals are %+v, %v", name, got, err)
-		}
+	var report []reportedRefusal
+	if err := json.Unmarshal(rest.Marshal(reportRefusals(sent)), &report); err != nil {
+		t.Fatal(err)
+	}
+
+	view := ingroup.NewView(new(group.Group), func(string) (bool, error) { return true, nil })
+	got, err := refusalsOf(view, wholePast, appendReported(nil, report), 2)
+	if err != nil || len(got) != 2 || got[0].Reason != sent[0].Reason || got[1].Reason != gatewayReason {
+		t.Errorf("the refusals are %+v, %v", got, err)
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/backup"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/access"
@@ -39,8 +38,6 @@ import (
 // A node whose disk was full starts again from step 1, so Open must create all of a feature's state.
 type Feature struct {
 	Name string
-	// Gates keep parts of the feature off until all nodes of a cluster have them.
-	Gates []actors.Gate
 	// Topics declares the topics that the feature owns in a hub. It may be nil. The feature claims a topic
 	// with [Parts.Topics] before it creates the topic.
 	Topics func(hub string) []backup.OwnedTopic

@@ -102,9 +102,6 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 		cores.NewHubSettings = []settings.Entry{settings.DefaultHistoryEntry()}
 	}
 	cores.NewHubSettings = append(cores.NewHubSettings, settings.RestoredPartitionsEntry(cores.Partitions))
-	for _, f := range env.Features {
-		cores.Gates = append(cores.Gates, f.Gates...)
-	}
 	if env.Extension.Cores != nil {
 		env.Extension.Cores(&cores)
 	}

@@ -36,14 +36,13 @@ type SnapshotCore interface {
 // SnapshotOptions configure the snapshots of a node's cores. With the zero value, the cores write none.
 type SnapshotOptions struct {
 	Topic eventlog.TopicSpec
-	// Ready reports whether all nodes can read checkpoints with snapshots and losses.
-	Ready func() bool
 	// Rescue looks for another node that can recover a core from the input after an offset, and asks that
 	// node to take the partition. It returns the node's name, or else an error if some node has not answered.
 	Rescue func(ctx context.Context, h *Host, inputStart int64) (node string, err error)
 }
 
-func (o *SnapshotOptions) ready() bool { return o.Ready != nil && o.Ready() }
+// ready reports whether the options are not the zero value.
+func (o *SnapshotOptions) ready() bool { return o.Topic.Name != "" }
 
 // snapshots copies the saved state of pipelines to the log. docs/internals/snapshots.md has the design.
 //

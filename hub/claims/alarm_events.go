@@ -4,15 +4,10 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
-
-// AlarmLifeLevel is the level of the gate for the newer options of alarm rules and alarm sinks, and for
-// clearing alarms by hand. An earlier build would ignore those options, and cannot load remembered values.
-const AlarmLifeLevel = actors.BaseLevel + 3
 
 // EnsureAlarmTopic claims the topic of alarm events unless the hub has claimed it, creates that topic
 // and the topic of the alarms' state if they are missing, and returns the name of the former. If the

@@ -91,10 +91,6 @@ func SetText(v reflect.Value, text string) (allowed string, ok bool) {
 		}
 		*x = r
 		return "", true
-	case *windows.Rules:
-		version, err := strconv.ParseUint(text, 10, 32)
-		*x = windows.Rules(version)
-		return fmt.Sprintf("a version from 1 to %d", windows.NewestRules), err == nil && *x <= windows.NewestRules
 	case *windows.Tick:
 		d, err := duration.Parse(text)
 		if err != nil {
