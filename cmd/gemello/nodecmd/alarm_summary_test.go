@@ -21,7 +21,7 @@ func TestStatusSaysWhenItsAlarmsAreUnknownOrLate(t *testing.T) {
 	}{
 		{name: "no alarms", status: http.StatusOK, body: `{}`},
 		{name: "a gateway", status: http.StatusNotImplemented},
-		{name: "an earlier release", status: http.StatusNotFound},
+		{name: "a node without the route", status: http.StatusNotFound},
 		{name: "an error", status: http.StatusInternalServerError, want: "alarms: unknown: "},
 		{name: "no answer", status: http.StatusOK, timedOut: true, want: "did not answer in time"},
 		{name: "another node's problem", status: http.StatusOK, body: `{"active":1,"problem":"the rules are behind"}`, want: "the rules are behind"},

@@ -220,7 +220,6 @@ func (s *nodeSummary) printPipelines(b *strings.Builder) {
 		}
 	}
 	b.WriteByte('\n')
-	s.printOlderRules(b)
 }
 
 // printNotes prints what an available component has to say. None of that is a problem yet.
@@ -290,22 +289,4 @@ func (s *nodeSummary) printSinks(b *strings.Builder) {
 		}
 	}
 	b.WriteByte('\n')
-}
-
-// printOlderRules names the pipelines that could give other rows under the newest SQL rules.
-func (s *nodeSummary) printOlderRules(b *strings.Builder) {
-	var names []string
-	for i := range s.Pipelines {
-		if p := &s.Pipelines[i]; len(p.NewerRules) > 0 {
-			names = append(names, p.Name)
-		}
-	}
-	const most = 10
-	if len(names) > most {
-		names = append(names[:most], fmt.Sprintf("and %d more", len(names)-most))
-	}
-	if len(names) > 0 {
-		fmt.Fprintf(b, "  newer SQL rules can give other rows for: %s\n"+
-			"  run \"gemello pipeline list\" for details; to switch a pipeline, apply it with --new-rules\n", config.OneLine(strings.Join(names, ", ")))
-	}
 }

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/api"
-	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/features/problems/causes"
 )
 
@@ -36,16 +35,5 @@ func TestStatusSaysWhyAHealthyClusterRejectsUploads(t *testing.T) {
 	var out strings.Builder
 	if s.printNotes(&out); out.String() != "uploads are off: files.dir is not set\n" {
 		t.Errorf("status prints %q", &out)
-	}
-}
-
-func TestStatusNamesThePipelinesThatNewerRulesWouldChange(t *testing.T) {
-	s := &nodeSummary{Pipelines: []pipelineapi.Pipeline{
-		{PipelineSpec: pipelineapi.PipelineSpec{Name: "counts"}, Rules: 3},
-		{PipelineSpec: pipelineapi.PipelineSpec{Name: "peaks"}, Rules: 3, NewerRules: []string{"MIN and MAX"}},
-	}}
-	var b strings.Builder
-	if s.printPipelines(&b); !strings.Contains(b.String(), "newer SQL rules can give other rows for: peaks\n") {
-		t.Errorf("status:\n%s", &b)
 	}
 }
