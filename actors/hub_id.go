@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/gemello/gemello/actors/migration"
 	"github.com/gemello/gemello/actors/routing"
 	"github.com/gemello/gemello/actors/settings"
 )
@@ -86,7 +87,7 @@ func (n *Node) nameHub(ctx context.Context) (string, error) {
 			return nil, parseHub(v, &hub)
 		}
 		// A new hub has no nodes of an earlier release.
-		entries := []settings.Entry{{Key: settings.Hub, Value: own}, settings.RulesEntry(7)}
+		entries := append(migration.NewHubEntries(), settings.Entry{Key: settings.Hub, Value: own})
 		entries = append(entries, settings.AllGateEntries()...)
 		entries = append(entries, n.options.NewHubSettings...)
 		return append(entries, settings.NewIDScopeEntry(), routing.InitialEntry()), parseHub(own, &hub)

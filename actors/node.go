@@ -97,6 +97,10 @@ func Start(ctx context.Context, o Options, adopt bool) (*Node, error) {
 	if n.codec, err = newCodec(); err != nil {
 		return nil, err
 	}
+	alone, err := n.checkNeighbors(ctx)
+	if err != nil {
+		return nil, err
+	}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	specs := eventlog.HubTopics(o.Hub, o.Partitions, o.Topics)
 	if err := n.log.EnsureTopics(ctx, specs...); err != nil {
@@ -120,7 +124,7 @@ func Start(ctx context.Context, o Options, adopt bool) (*Node, error) {
 	n.stopFeeds = feeds
 	n.work, feedsCtx = errgroup.WithContext(feedsCtx)
 	n.failed = feedsCtx
-	if err := n.start(ctx, feedsCtx, adopt); err != nil {
+	if err := n.start(ctx, feedsCtx, adopt, alone); err != nil {
 		n.cancel()
 		feeds()
 		err = errors.Join(err, n.work.Wait())
@@ -130,7 +134,8 @@ func Start(ctx context.Context, o Options, adopt bool) (*Node, error) {
 	return n, nil
 }
 
-func (n *Node) start(ctx, feeds context.Context, adopt bool) error {
+// start starts the node's parts. alone says that no node of an earlier release runs.
+func (n *Node) start(ctx, feeds context.Context, adopt, alone bool) error {
 	follower, err := n.log.NewReader(eventlog.ReaderOptions{})
 	if err != nil {
 		return err
@@ -156,8 +161,10 @@ func (n *Node) start(ctx, feeds context.Context, adopt bool) error {
 	if err := n.writeHubIDs(ctx, known, own); err != nil {
 		return err
 	}
-	if err := n.startRules(ctx); err != nil {
-		return err
+	if alone {
+		if err := n.completeUpgrade(ctx); err != nil {
+			return err
+		}
 	}
 	n.life = host.NewLife(n.options.Node, n.clocks().Stamp)
 	groupOptions := n.options.groupOptions(n.topics, n.life)

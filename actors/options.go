@@ -116,8 +116,6 @@ type Options struct {
 	Registerer prometheus.Registerer // nil: metrics are kept but not exposed
 	// Pools lists the limits that the node's callers share. It may be nil.
 	Pools *share.Registry
-	// Gates are the upgrade gates that features add.
-	Gates []Gate
 	// OwnedTopics are the topics of features, which the node backs up.
 	OwnedTopics []backup.OwnedTopic
 	// GenericMQTT allows commands and method calls on MQTT topics other than Azure's.

@@ -11,7 +11,7 @@ import (
 // reconcileLoop makes routing and the running pipelines those of the settings: after each
 // change, and every few seconds, since a topic that was missing may have come.
 func (n *Node) reconcileLoop(ctx context.Context) error {
-	u := upgrade{added: n.options.Gates}
+	var u upgrade
 	for {
 		version := n.settings.Version()
 		n.reconcile(ctx)

@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/migration"
 	"github.com/gemello/gemello/actors/routing"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device/credential"
@@ -161,6 +162,8 @@ func startError(err error) error {
 	switch {
 	case errors.Is(err, settings.ErrForeignHub), errors.Is(err, settings.ErrRestoring):
 		return config.Usagef("hub: %w", err)
+	case errors.Is(err, migration.ErrCannotRoll):
+		return config.Usagef("cluster: %w", err)
 	case errors.Is(err, actors.ErrNodeName):
 		return config.Usagef("data: %w", err)
 	}

@@ -207,10 +207,12 @@ func (o *Operator) Load(s State) error {
 		return o.fail(fmt.Errorf("cannot restore the pipeline's state because the open windows were saved by a query with different windows or aggregates%.0w", ErrState))
 	}
 	o.watermark = tickOf(meta[1:])
+	at := loadPlace{slice: Unset}
+	loadBlock := func(key, value []byte) error { return o.loadBlock(&at, key, value) }
 	for _, step := range []struct {
 		kind byte
 		read func(key, value []byte) error
-	}{{kindLine, o.loadLine}, {kindBlock, o.loadBlock}, {kindRevision, o.loadRevision}} {
+	}{{kindLine, o.loadLine}, {kindBlock, loadBlock}, {kindRevision, o.loadRevision}} {
 		lo, n := o.key(step.kind), len(o.opt.Prefix)+1
 		err := s.Scan(lo, o.key(step.kind+1), func(k, v []byte) error {
 			if len(k) < n {
@@ -222,10 +224,14 @@ func (o *Operator) Load(s State) error {
 			return o.fail(fmt.Errorf("cannot load the open windows: %w", err))
 		}
 	}
+	o.turnBack(at.earlier)
 	return o.loaded()
 }
 
-func (o *Operator) loadBlock(key, value []byte) error {
+// loadPlace has the saved end of the slice that Load is reading, and by how much edges have become earlier at most.
+type loadPlace struct{ slice, earlier Tick }
+
+func (o *Operator) loadBlock(at *loadPlace, key, value []byte) error {
 	if len(key) < 8 {
 		return fmt.Errorf("the storage key of a block of saved window state is too short; %w", ErrState)
 	}
@@ -237,20 +243,20 @@ func (o *Operator) loadBlock(key, value []byte) error {
 	if err := br.decode(o.sh, value); err != nil {
 		return err
 	}
-	var s *slice
-	if n := len(o.slices); n > 0 {
-		s = o.slices[n-1]
-	}
-	if s == nil || s.hi != hi {
-		lo, edge := o.edges.slice(hi)
-		if first, last := o.edges.windowsOf(lo, hi); edge != hi || first > last {
+	if hi != at.slice {
+		end := o.moveSaved(hi)
+		at.slice, at.earlier = hi, max(at.earlier, hi-end)
+		lo, edge := o.edges.slice(end)
+		if first, last := o.edges.windowsOf(lo, end); edge != end || first > last {
 			return fmt.Errorf("a time interval in the saved window state belongs to no window; %w", ErrState)
 		}
 		o.settle()
-		s = o.newSlice(lo, hi, br.pos)
-		s.saved = true
+		s := o.newSlice(lo, end, br.pos)
+		s.saved = end == hi
+		s.changed = s.changed || !s.saved
 		o.slices = append(o.slices, s)
 	}
+	s := o.slices[len(o.slices)-1]
 	o.absorb(s, &br)
 	return nil
 }
@@ -299,7 +305,7 @@ func (o *Operator) loadRevision(key, value []byte) error {
 	if !ok || !known || r>>1 > 1<<40 {
 		return bad
 	}
-	last := tickOf(key)
+	last := o.edges.presentEdge(tickOf(key))
 	if k := len(o.late); k == 0 || o.late[k-1].last != last {
 		o.late = append(o.late, lateWindow{last: last, rows: map[uint32]lateRow{}})
 	}

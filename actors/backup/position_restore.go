@@ -154,9 +154,10 @@ func (at *position) noteMissingInput() {
 // restoredCourse returns the course of the restored pipeline, with a gap for each loss.
 func (at *position) restoredCourse(now time.Time) *settings.Course {
 	course := &at.Course
-	if len(course.Current.Starts) == 0 { // the pipeline starts anew, and keeps only its marks and doubts
+	if len(course.Current.Starts) == 0 { // the pipeline starts anew, and keeps only its marks, its doubts and a suspension
 		doubts := slices.DeleteFunc(course.Gaps, func(g settings.Gap) bool { return !g.IsDoubt() })
-		course = &settings.Course{Current: settings.Run{Partial: course.Current.Partial}, Gaps: doubts}
+		run := settings.Run{Partial: course.Current.Partial, Suspension: course.Current.Suspension, Former: course.Current.Former}
+		course = &settings.Course{Current: run, Gaps: doubts}
 	}
 
 	now = now.UTC()

@@ -17,6 +17,7 @@ import (
 	"github.com/gemello/gemello/actors/streams/reach"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 const (
@@ -137,6 +138,8 @@ func newPosition(r *runAt) *position {
 				RegroupsOver: r.def.RegroupOver,
 				After:        r.course.Current.After,
 				Starts:       map[string][]settings.RunStart{},
+				Suspension:   r.course.Current.Suspension,
+				Former:       pipeline.Former{StandIn: r.def.Former.StandIn},
 			},
 			Origin:     map[string][]int64{},
 			Began:      r.course.Began,

@@ -47,21 +47,12 @@ func (r *restorer) writeSettings(ctx context.Context) error {
 	added := settings.AllGateEntries()
 
 	added = append(added, settings.RestoredPartitionsEntry(r.Plan.Partitions), settings.RestoredAtEntry(r.Now))
-	if _, ok := values[settings.IDScope]; !ok {
-		added = append(added, settings.NewIDScopeEntry())
-	}
 	added = append(added, r.Plan.claims()...)
 
 	// For restored actors, the time since the backup counts as an outage of the hub.
 	if len(r.Plan.actors.topics()) > 0 {
 		added = append(added, outages.Restored(values[settings.Outages], r.header.Created, r.Now))
 	}
-
-	raised, err := settings.RaisedRules(values[settings.Rules], 7)
-	if err != nil {
-		return fmt.Errorf("%w: %w", backupfile.ErrCorrupt, err)
-	}
-	added = append(added, raised...)
 
 	// Nodes may start, and must add the first offset to the offsets of the log.
 	if r.isExternal() {

@@ -74,6 +74,9 @@ func (t *term) appendBooks(rows []eventlog.Row, c *commit) []eventlog.Row {
 	if len(checkpoint.Remarks) > 0 {
 		row.SetHeader(recovery.RemarksHeader, checkpoint.Remarks)
 	}
+	if checkpoint.Zones != "" {
+		row.SetHeader(recovery.ZonesHeader, []byte(checkpoint.Zones))
+	}
 	return append(rows, row)
 }
 

@@ -106,6 +106,7 @@ func (t *term) restoring(ctx context.Context) (Restoring, error) {
 			return r, fmt.Errorf("cannot decode the checkpoint of partition %s at offset %d: %w", t.Name, rec.Offset, err)
 		}
 		c.Remarks = bytes.Clone(eventlog.HeaderValue(rec, recovery.RemarksHeader))
+		c.Zones = string(eventlog.HeaderValue(rec, recovery.ZonesHeader))
 		r.Checkpoint = c
 		t.noteCheckpoint(c)
 		t.journalSeq, t.numbers = c.JournalSeq, eventNumbers{numbering: c.Events}

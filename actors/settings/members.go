@@ -126,3 +126,13 @@ func membersOf(values map[string][]byte) map[string]member {
 	}
 	return members
 }
+
+// AdvertisedProcesses returns the names of the processes whose addresses are still valid.
+func (s *Settings) AdvertisedProcesses(now time.Time) (processes []string) {
+	for key, m := range membersOf(s.all()) {
+		if m.stands(now) {
+			processes = append(processes, strings.TrimPrefix(key, Member))
+		}
+	}
+	return processes
+}

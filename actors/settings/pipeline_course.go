@@ -84,6 +84,8 @@ type Gap struct {
 	// Written. Queries then show the gap too, and the owner can end it with an accept.
 	Topics  []string     `json:"topics,omitempty"`
 	Written windows.Span `json:"written,omitzero"`
+	// Upgrade says that the migration has put the rows in doubt, and not a restore.
+	Upgrade bool `json:"upgrade,omitempty"`
 }
 
 // IsDoubt reports whether the gap is a doubt about rows.
@@ -127,10 +129,15 @@ type Run struct {
 	Begun  bool                  `json:"begun,omitempty"`  // the run has caught up on all partitions
 	// Heeds has the IDs of the queries of earlier runs, whose idle clocks also move this run's.
 	Heeds []string `json:"heeds,omitempty"`
-	// LimitsLeadsFrom is [windows.Leads.From], if an earlier run had rules before windows.Rules5.
+	// LimitsLeadsFrom is [windows.Leads.From], if a release up to 0.4 has let fast clocks advance the watermark.
 	LimitsLeadsFrom *windows.Tick `json:"limitsLeadsFrom,omitempty"`
 	// References says when the earlier runs switched their reference data, by the key of the reference.
 	References map[string][]ReferenceTime `json:"references,omitempty"`
+
+	// Former is what the run keeps of an earlier release. Suspension is empty unless the migration has suspended the run,
+	// and is the cause.
+	Former     pipeline.Former `json:"former,omitzero"`
+	Suspension string          `json:"suspension,omitempty"`
 
 	Single       []string `json:"single,omitempty"`   // sources for which the run keeps its plan for one partition
 	Regroups     bool     `json:"regroups,omitempty"` // see pipeline.Definition.Regroup
@@ -148,8 +155,22 @@ type Run struct {
 
 // Of returns a definition as the run compiles it.
 func (r *Run) Of(d pipeline.Definition) pipeline.Definition {
-	d.Run, d.Regroup, d.RegroupOver = r.Number, r.Regroups, r.RegroupsOver
+	d.Run, d.Regroup, d.RegroupOver, d.Former = r.Number, r.Regroups, r.RegroupsOver, r.Former
 	return d
+}
+
+// MarshalJSON writes the run with its definition in the stored form.
+func (r Run) MarshalJSON() ([]byte, error) {
+	type plain Run
+	stored := struct {
+		plain
+		Definition *storedDefinition `json:"definition,omitempty"`
+	}{plain: plain(r)}
+
+	if r.Definition != nil {
+		stored.Definition = storedForm(*r.Definition)
+	}
+	return json.Marshal(stored)
 }
 
 // RunStart is where a run begins in one partition.
@@ -186,6 +207,12 @@ func ParseCourse(name string, value []byte) (c Course, err error) {
 	}
 	if c.Version != courseVersion {
 		return c, fmt.Errorf("the stored setting %s has the unknown version %d; upgrade this node", PipelineCourse+name, c.Version)
+	}
+
+	for _, run := range c.Previous {
+		if run.Definition != nil {
+			run.Definition.Former = run.Former
+		}
 	}
 	return c, nil
 }
@@ -270,9 +297,6 @@ func (s *Settings) Courses() (map[string]*Course, uint64, error) {
 				c, err := ParseCourse(name, v)
 				if err != nil {
 					return nil, 0, err
-				}
-				for i := range c.Previous {
-					s.fillRules(c.Previous[i].Definition)
 				}
 				byName[name] = &c
 			}

@@ -261,7 +261,7 @@ func (s *Settings) Pipelines() ([]pipeline.Definition, uint64, error) {
 		if err := json.Unmarshal(s.values[k], &d); err != nil {
 			return nil, 0, fmt.Errorf("cannot parse the stored setting %s, which is damaged or from a newer version of gemello: %w", k, err)
 		}
-		s.fillRules(&d)
+		s.fillStandIn(&d)
 		list = append(list, d)
 	}
 	s.parsed = parsedPipelines{list, s.version + 1}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/host"
+	"github.com/gemello/gemello/actors/migration"
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/marks"
 	"github.com/gemello/gemello/actors/partition/pipelines"
@@ -22,6 +23,7 @@ import (
 	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/rowid"
+	"github.com/gemello/gemello/windows/timezone"
 )
 
 // pipelinesCore makes a [pipelines.Core] a [host.Core].
@@ -53,7 +55,7 @@ type pipelinesCore struct {
 	load     loadMeter
 }
 
-// Tick implements host.Core. Where the log sets the timestamps, and before the barrier, one idle
+// Tick implements host.Core. Where the log sets the timestamps, one idle
 // clock moves all pipelines. Groups that have records in other partitions must not wait for that
 // clock, so it follows the newest clock of the source.
 func (c *pipelinesCore) Tick(estimate, wall windows.Tick) error {
@@ -97,8 +99,10 @@ func (c *pipelinesCore) Checkpoint(cp *recovery.Checkpoint) {
 	clocks, version := c.AppendClocks(c.clocks[:0])
 	c.clocks = clocks
 	cp.SettingsVersion = version
-	cp.Barriers = checkpointBarriers(c.Barriers())
-	cp.SplitFrom = uint64(c.SplitFrom()) + 1
+	cp.SetFormerConstants()
+	if !c.Adopting() {
+		cp.Zones = timezone.Version()
+	}
 	cp.EnrichedFrom = uint64(c.EnrichedFrom() + 1)
 	cp.Arrival, cp.Watermark = int64(windows.Unset), int64(windows.Unset)
 	cp.RewindOffset, cp.RewindArrival, cp.RewindWatermark = cp.Offset, int64(windows.Unset), int64(windows.Unset)
@@ -133,9 +137,7 @@ func (c *pipelinesCore) Checkpoint(cp *recovery.Checkpoint) {
 	c.weeks.advance(c.TakeRemarks(), now)
 	cp.Remarks = c.weeks.encode(now, cp.Released, &c.runner.compressors)
 	c.checkpointReferences(cp)
-	if c.Rules() >= partition.Rules4 { // nodes of earlier releases cannot read such a checkpoint
-		cp.Partitions = c.source.partitions
-	}
+	cp.Partitions = c.source.partitions
 	c.noteDue(cp)
 }
 
@@ -148,11 +150,7 @@ func (c *pipelinesCore) Check(cp *recovery.Checkpoint) error {
 	if err := c.ReachReferences(ReferencesOf(cp)); err != nil {
 		return err
 	}
-	err := c.Core.Check(pipelineClocks(cp)) // it may pass a barrier
-	if got, want := c.Barriers(), barriersOf(cp); !slices.Equal(got, want) {
-		return fmt.Errorf("pipeline recovery does not match the checkpoint: the processing rules changed at %v, but the checkpoint lists %v", got, want)
-	}
-	return err
+	return c.Core.Check(pipelineClocks(cp))
 }
 
 func pipelineClocks(cp *recovery.Checkpoint) []pipelines.Clock {
@@ -204,7 +202,7 @@ const (
 // pipelinesHost returns the options of the host of one partition of a source.
 func (rn *Runner) pipelinesHost(s *source, p, partitions int32) host.Options {
 	return host.Options{
-		Name: fmt.Sprintf("%s.p.%s.%d", rn.Hub, s.topic, p), Kind: host.KindPipelines,
+		Name: recovery.PipelinesCore(rn.Hub, s.topic, p), Kind: host.KindPipelines,
 		Source: s.topic, Partition: p, Feed: rn.Feed, BoundedInput: s.messages,
 		Hooks: &pipelinesHooks{runner: rn, source: s, partition: p, partitions: partitions},
 		Left:  func() { rn.metrics.Leave(p) },
@@ -224,9 +222,6 @@ func (h *pipelinesHooks) Restore(ctx context.Context, r host.Restoring) (host.Co
 	if first := h.runner.firstWanted(h.source, h.partition, plans.pipelines); r.Checkpoint == nil || first > r.Checkpoint.Offset {
 		from = max(from, first)
 		c.Skip(from)
-		if r.Checkpoint != nil { // the replay skips the journal entries before from, too
-			err = c.(*pipelinesCore).StartUnder(barriersOf(r.Checkpoint), from)
-		}
 	}
 	return c, from, err
 }
@@ -245,7 +240,7 @@ func (h *pipelinesHooks) Differs(c host.Core) bool {
 	if c.(*pipelinesCore).Unfinished() {
 		return len(h.runner.refusedBy(h.source, h.partition)) > 0
 	}
-	if c.(*pipelinesCore).Rules() < h.runner.hubRules() || c.(*pipelinesCore).switchesEnrichments() {
+	if c.(*pipelinesCore).Adopting() || c.(*pipelinesCore).switchesEnrichments() {
 		return true
 	}
 	if !c.(*pipelinesCore).HasReferences(h.plan().references) {
@@ -254,16 +249,12 @@ func (h *pipelinesHooks) Differs(c host.Core) bool {
 	return !c.(*pipelinesCore).Runs(h.plan().pipelines) || len(h.runner.refusedBy(h.source, h.partition)) > 0
 }
 
-// Change switches the core to the rules and the pipelines of the settings.
+// Change switches the core to the pipelines of the settings.
 func (h *pipelinesHooks) Change(c host.Core) (bool, error) {
 	core, plans := c.(*pipelinesCore), h.plan()
 	refused := h.runner.refusedBy(h.source, h.partition)
 	if core.direct(plans); core.Unfinished() {
 		return core.SuspendRefused(refused)
-	}
-	adopted, err := core.Adopt(h.runner.hubRules())
-	if err != nil {
-		return false, err
 	}
 	changed, err := core.Switch(plans.pipelines, plans.version, refused)
 	if err == nil {
@@ -285,7 +276,7 @@ func (h *pipelinesHooks) Change(c host.Core) (bool, error) {
 		err = core.BeginChains()
 	}
 	core.publishReport()
-	return core.switchTwins() || changed || adopted || updated, err
+	return core.switchTwins() || changed || updated, err
 }
 
 // Began implements host.Hooks.
@@ -352,7 +343,7 @@ func (rn *Runner) restorePipelines(ctx context.Context, s *source, p, partitions
 		State:     r.Store, Scratch: &lazyScratch{store: r.Store}, Budget: rn.budget,
 		Partitions: partitions, Shuffles: rn.Topics.Shuffles[:], ShufflePartitions: rn.Group.Partitions, Merges: rn.catalog.IsShuffle(s.topic),
 		DeadLetter: rn.Topics.DeadLetter, Late: rn.Topics.Late, Repairs: eventlog.RepairsTopic(rn.Hub).Name,
-		SplitFrom: splitFrom(r.Checkpoint), Compile: rn.catalog.PlanFor,
+		Compile:   rn.catalog.PlanFor,
 		Functions: engine, PieceBytes: pieceBytes, Deleted: s.lacks, Births: rn.birthStore(s.topic, p), Actors: rn.actorOptions(p),
 		Guide: func(run pipelines.Run, first *sql.Query, into string) pipelines.Guidance {
 			return c.guide(run, first, into)
@@ -389,18 +380,15 @@ func (c *pipelinesCore) restore(ctx context.Context, r host.Restoring) (from int
 			return 0, err
 		}
 		c.Skip(offsets.Start)
-		return offsets.Start, c.StartUnder(firstBarriers(rn.hubRules()), offsets.Start)
+		return offsets.Start, nil
 	}
-	c.Recover(pipelines.Recovery{Position: cp.Offset, Input: pipelines.Retained(r.Input), OldStore: r.OldStore, MayLose: r.MayLose})
+	c.Recover(pipelines.Recovery{Position: cp.Offset, Input: pipelines.Retained(r.Input), OldStore: r.OldStore, MayLose: r.MayLose, Earlier: migration.WriterOf(cp)})
 	if r.Usable {
 		saved, err := recovery.DecodeCheckpoint(r.Applied.Extra)
 		if err != nil {
 			return 0, err
 		}
 		c.Skip(r.Applied.Offset)
-		if err := c.StartUnder(barriersOf(saved), r.Applied.Offset); err != nil {
-			return 0, err
-		}
 		if err := c.Resume(plans.pipelines, cp.SettingsVersion, pipelineClocks(cp), pipelineClocks(saved)); err != nil {
 			return 0, err
 		}
@@ -414,19 +402,8 @@ func (c *pipelinesCore) restore(ctx context.Context, r host.Restoring) (from int
 	if err := c.StartReferences(ReferencesOf(cp), nil, from); err != nil {
 		return 0, err
 	}
-	return from, c.StartUnder(barriersOf(cp), from)
-}
-
-// splitFrom is the first offset whose record may hold several events: what a
-// release without them has committed is read as it read it.
-func splitFrom(c *recovery.Checkpoint) int64 {
-	switch {
-	case c == nil:
-		return 0
-	case c.SplitFrom == 0:
-		return c.Offset
-	}
-	return int64(c.SplitFrom - 1)
+	c.Schedule(from)
+	return from, nil
 }
 
 // refusedBy returns the causes of a core's suspended pipelines by name.

@@ -126,6 +126,7 @@ func DutyOf(course *settings.Course, number uint64, topic string, p int32) pipel
 	if run.LimitsLeadsFrom != nil {
 		duty.LimitsLeadsFrom = *run.LimitsLeadsFrom
 	}
+	duty.Suspension = run.Suspension
 	duty.Begun, duty.Heeds, duty.Inherits, duty.Retimed = run.Begun, run.Heeds, run.Inherits, run.Retimed
 	duty.Edited, duty.Backfills = run.Edited, !run.Edited && run.Starts != nil && !run.Begun
 	duty.Single, duty.References = slices.Contains(run.Single, topic), pipelines.ReferenceHistory{}

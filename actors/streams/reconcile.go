@@ -24,9 +24,6 @@ func (rn *Runner) Reconcile(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := rn.followRules(); err != nil {
-		return err
-	}
 
 	// Preparing can stop a source that has grown, so the running pipelines are noted first.
 	running := rn.running()

@@ -64,14 +64,11 @@ type Runner struct {
 	chainsFound chan struct{}            // wakes FollowChains
 	published   lockedMap[string, int64] // by topic: see NotePublished
 
-	rules atomic.Uint32 // version of the rules that the settings name
-
-	mu            sync.Mutex                        // guards the following; nothing blocks while it is held
-	sources       map[string]*source                // running pipelines by input topic
-	wanted        map[string][]pipelines.Definition // the runs that Reconcile gives to each source
-	setupErrors   map[string]string                 // why pipelines can't run, by name
-	upgradeNotice string                            // about nodes that run an earlier build
-	stopped       bool                              // no more cores start
+	mu          sync.Mutex                        // guards the following; nothing blocks while it is held
+	sources     map[string]*source                // running pipelines by input topic
+	wanted      map[string][]pipelines.Definition // the runs that Reconcile gives to each source
+	setupErrors map[string]string                 // why pipelines can't run, by name
+	stopped     bool                              // no more cores start
 }
 
 // New returns a runner whose cores end with ctx.

@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"encoding/binary"
+	"fmt"
 	"math"
 	"slices"
 
@@ -29,12 +30,10 @@ type Checkpoint struct {
 	// pipelines the input topic, whose id it begins with. Zeros: the writer did not say.
 	PlanHash  [32]byte
 	Pipelines []PipelineClock
-	// SplitFrom is the first input offset, plus one, whose record may hold several
-	// events; 0: the writer read one a record.
+	// SplitFrom and Barriers say from which offsets an earlier release has read payloads and evaluated queries in which
+	// way. Only such a release heeds them: see [Checkpoint.SetFormerConstants].
 	SplitFrom uint64
-	// Barriers are those that a pipelines core has passed, the oldest first. Before the first
-	// barrier the core follows version 1 of the rules.
-	Barriers []Barrier
+	Barriers  []Barrier
 	// Events is the numbering of a devices core's events; nil: it has not begun.
 	Events *eventlog.Numbering
 	// References are the versions of reference data that a replay of a pipelines core may need.
@@ -59,12 +58,25 @@ type Checkpoint struct {
 	// Remarks has the encoded counts behind the remarks of a pipelines core. They are not part of the
 	// record's value, but of its RemarksHeader, which earlier releases ignore.
 	Remarks []byte
+	// Zones is the version of the time zone rules of a pipelines core, which is in the ZonesHeader. It is empty in the
+	// checkpoints of the releases up to 0.7, and while a core adopts their state.
+	Zones string
 }
 
 // RemarksHeader holds Checkpoint.Remarks in version 1.
 const RemarksHeader = "remarks.1"
 
-// Barrier is the input offset from which a core follows a version of the rules.
+// ZonesHeader holds Checkpoint.Zones.
+const ZonesHeader = "zones.1"
+
+// formerBarriers says that version 7 of the SQL rules holds for all input.
+var formerBarriers = []Barrier{{Rules: 7}}
+
+// SetFormerConstants lets a node of 0.7 continue a pipelines core. Without them, that node would read the input as
+// the first release did. Stop writing them when no cluster can roll from 0.7.
+func (c *Checkpoint) SetFormerConstants() { c.SplitFrom, c.Barriers = 1, formerBarriers }
+
+// Barrier is the input offset from which an earlier release has followed a version of its SQL rules.
 type Barrier struct {
 	Rules uint32
 	From  int64
@@ -361,4 +373,9 @@ func DecodeCheckpoint(b []byte) (*Checkpoint, error) {
 		return nil, err
 	}
 	return c, nil
+}
+
+// PipelinesCore returns the name of the pipelines core of a source's partition, which is the key of its checkpoints.
+func PipelinesCore(hub, topic string, partition int32) string {
+	return fmt.Sprintf("%s.p.%s.%d", hub, topic, partition)
 }

@@ -335,7 +335,10 @@ func (h *Held) Save(b windows.Batch) error {
 
 // Load implements stage.Stage.
 func (h *Held) Load(s windows.State) error {
-	return errors.Join(h.driver.Load(s), h.silent.Load(s), h.meters.Load(s), h.windows.Load(s))
+	if err := errors.Join(h.driver.Load(s), h.silent.Load(s), h.meters.Load(s), h.windows.Load(s)); err != nil {
+		return err
+	}
+	return h.moveTimers()
 }
 
 // Release implements stage.Stage.

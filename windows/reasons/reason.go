@@ -30,6 +30,9 @@ const (
 	ValuesRemoved    Code = "values-removed"
 	SourceCorrected  Code = "source-corrected"
 	Rewritten        Code = "rewritten" // only of accepted entries: a repair has written the rows since the accept
+	MeaningCorrected Code = "meaning-corrected"
+	ZoneChanged      Code = "zone-changed" // so that the rows may have other ends
+	OpenAtUpgrade    Code = "open-at-upgrade"
 	CountedTwice     Code = "counted-twice"
 	KeptEarlier      Code = "kept-earlier" // by a release that stored no cause
 )

@@ -18,6 +18,9 @@ var texts = map[Code]string{
 	Rewritten:        "a repair has written them since they were accepted",
 	ValuesRemoved:    "a reread has removed values that the query reads",
 	KeptEarlier:      "they needed a repair before the upgrade",
+	MeaningCorrected: "an upgrade has corrected how the query computes its rows",
+	ZoneChanged:      "an upgrade has brought new rules for the query's time zone",
+	OpenAtUpgrade:    "they were open during an upgrade that has corrected the query or its time zone",
 	SourceCorrected:  "rows of the source were corrected",
 
 	CountedTwice:   "a restore has made the source repeat rows, which they may count twice",

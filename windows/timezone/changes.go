@@ -68,3 +68,13 @@ func (z Zone) sameUntil(at windows.Tick) windows.Tick {
 func startOf(year int) windows.Tick {
 	return windows.TickOf(time.Date(year, time.January, 1, 0, 0, 0, 0, time.UTC))
 }
+
+// WasRevised reports whether any earlier version of the rules had the zone otherwise.
+func (z Zone) WasRevised() bool {
+	for version, zones := range releases() {
+		if version != Version() && zones[z.location.String()] != nil {
+			return true
+		}
+	}
+	return false
+}

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/actors/partition/partitiontest"
-	"github.com/gemello/gemello/windows"
 )
 
 func TestOrdinaryJavaScriptWorksOrIsReported(t *testing.T) {
@@ -17,33 +16,28 @@ func TestOrdinaryJavaScriptWorksOrIsReported(t *testing.T) {
 		inRome   = "self.emit({v: new Date(new Date(0).toLocaleString('en-US', {timeZone: 'Europe/Rome'})).getHours()})"
 	)
 	for name, c := range map[string]struct {
-		rules                   windows.Rules
 		source, code, row, said string
 	}{
-		"time":                {0, byDevice, hasTime, "{v:true}", ""},
-		"time with an alias":  {0, "devices d PARTITION BY d.deviceId", hasTime, "{v:true}", ""},
-		"time without copies": {0, "devices DEDUPLICATE BY deviceId, id WITHIN Duration(hour, 1) PARTITION BY deviceId", hasTime, "{v:true}", ""},
-		"time from a step":    {0, "(SELECT *, $time FROM devices) PARTITION BY deviceId", hasTime, "{v:true}", ""},
-		"step without time":   {0, "(SELECT * FROM devices) PARTITION BY deviceId", hasTime, "{v:false}", "does not select $time"},
-		"stored time":         {windows.Rules5, byDevice, hasTime, "{v:false}", "row.$time"},
-		"zone":                {0, byDevice, inRome, "{v:1}", ""},
-		"stored zone":         {windows.Rules5, byDevice, inRome, "{v:0}", "time zone"},
-		"key":                 {0, byDevice + ", id", longKey, "{v:8939104000000000001,same:true}", ""},
-		"stored key":          {windows.Rules5, byDevice + ", id", longKey, "{v:8939104000000000000,same:true}", "rounded self.key"},
-		"global":              {0, byDevice, "self.emit({v: ++count})", "{v:1}", "global variable count"},
-		"return":              {0, byDevice, "return {v: 1}", "", "1 call of the actor returned a value"},
-		"exception":           {0, byDevice, "[].reduce(Math.max)", "", "1 call of the actor failed"},
+		"time":                {byDevice, hasTime, "{v:true}", ""},
+		"time with an alias":  {"devices d PARTITION BY d.deviceId", hasTime, "{v:true}", ""},
+		"time without copies": {"devices DEDUPLICATE BY deviceId, id WITHIN Duration(hour, 1) PARTITION BY deviceId", hasTime, "{v:true}", ""},
+		"time from a step":    {"(SELECT *, $time FROM devices) PARTITION BY deviceId", hasTime, "{v:true}", ""},
+		"step without time":   {"(SELECT * FROM devices) PARTITION BY deviceId", hasTime, "{v:false}", "does not select $time"},
+		"zone":                {byDevice, inRome, "{v:1}", ""},
+		"key":                 {byDevice + ", id", longKey, "{v:8939104000000000001,same:true}", ""},
+		"global":              {byDevice, "self.emit({v: ++count})", "{v:1}", "global variable count"},
+		"return":              {byDevice, "return {v: 1}", "", "1 call of the actor returned a value"},
+		"exception":           {byDevice, "[].reduce(Math.max)", "", "1 call of the actor failed"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			defs := actorDefinition("SELECT * INTO o FROM actor.f("+c.source+")", "let count = 0; function onMessage(self, row) {"+c.code+"}")[1:]
-			defs[0].Rules = c.rules
 			r := newRig(t, Options{FromDevices: true, Partitions: 1}, 0)
 			queries, err := Compile(&defs[0], true)
 			r.check(err)
 			r.plans(defs, nil)
 			r.message(1, "d", `{"id":8939104000000000001}`)
-			said := fmt.Sprint(queries[0].Warnings, queries[0].NewerRules, r.core.Remarks(partitiontest.Base)["p"].Lines(""))
-			if !strings.Contains(said, c.said) || (c.said == "" && said != "[] [] []") {
+			said := fmt.Sprint(queries[0].Warnings, r.core.Remarks(partitiontest.Base)["p"].Lines(""))
+			if !strings.Contains(said, c.said) || (c.said == "" && said != "[] []") {
 				t.Errorf("the user is told %s", said)
 			}
 			if c.row != "" {

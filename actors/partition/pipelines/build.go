@@ -90,7 +90,7 @@ func (c *Core) newPipeline(d Definition, root *sql.Query, s *segment, from int64
 	p.idling.sent = windows.Unset
 	p.chain = chaining{into: root.Into, position: from, told: windows.Unset}
 	p.accepts = d.OnLate == "accept" || d.OnOutOfOrder == "accept"
-	p.skipped, p.lookback = leastSkipped(&d), root.Lookback()
+	p.lookback, p.closesUpTo = root.Lookback(), windows.Unlimited
 	if s.to != nil {
 		p.sender, p.exchange.keys = s.nodes[len(s.nodes)-1], s.to.nodes[0].KeyColumns
 	}
@@ -181,7 +181,7 @@ func (p *pipeline) policy() windows.Policy {
 
 // limitsLeads reports whether a record from a fast clock leaves the pipeline's watermark alone.
 func (p *pipeline) limitsLeads() bool {
-	return p.def.Rules.OrNewest() >= windows.Rules5 && p.timeMode() == windows.ByEvent || p.defersDedup()
+	return p.timeMode() == windows.ByEvent || p.defersDedup()
 }
 
 var actions = map[string]windows.Action{

@@ -76,10 +76,7 @@ func (p *pipeline) guidance() (g Guidance) {
 	if guide := p.core.o.Guide; guide != nil {
 		g = guide(RunOf(&p.def), p.query, p.chain.into)
 	}
-	g.Chained = g.Chained && p.timeMode() != windows.ByArrival && p.def.Rules.OrNewest() >= windows.Rules5
-	if p.def.Rules.OrNewest() < windows.Rules5 && p.core.IdlesApart() && !p.stamped() {
-		g.Awaited = nil // an advance could make old records late, and a stored pipeline must keep its rows
-	}
+	g.Chained = g.Chained && p.timeMode() != windows.ByArrival
 	return g
 }
 

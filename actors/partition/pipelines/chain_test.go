@@ -1,7 +1,6 @@
 package pipelines
 
 import (
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -27,23 +26,6 @@ func (r *rig) tickChains(now windows.Tick) {
 	}
 	r.tick(now)
 	r.commit()
-}
-
-func TestAReaderDoesNotAdvanceAWriterWithOlderRules(t *testing.T) {
-	for _, rules := range []windows.Rules{windows.Rules4, windows.Rules5} {
-		c := New(Options{Source: "s", SinglePartition: true, ProducerTime: true, Guide: func(Run, *sql.Query, string) Guidance {
-			return Guidance{Awaited: []windows.Tick{windows.Hour}}
-		}}, 0)
-		d := Definition{Name: "p", Rules: rules, Early: windows.Minute, Query: "SELECT COUNT(*) AS n INTO o FROM s TIMESTAMP BY t GROUP BY TumblingWindow(minute, 1)"}
-		_, adopting := c.Adopt(partition.Rules4)
-		_, switching := c.Switch([]Definition{d}, 1, nil)
-		if err := errors.Join(adopting, switching, c.TickChains(windows.Day)); err != nil {
-			t.Fatal(err)
-		}
-		if got := c.pipes[0].reachesAwaited(windows.Day); got != (rules == windows.Rules5) {
-			t.Errorf("with the rules %d, the writer advances for its reader: %v", rules, got)
-		}
-	}
 }
 
 func TestChainedRowsKeepTheirTimesThroughCrashes(t *testing.T) {

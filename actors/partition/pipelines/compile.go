@@ -1,12 +1,12 @@
 package pipelines
 
 import (
+	"cmp"
 	"encoding/hex"
 	"fmt"
 
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/payload"
-	"github.com/gemello/gemello/windows"
 )
 
 // Compile checks a definition and compiles its script into queries, one for each output and
@@ -20,9 +20,9 @@ func Compile(d *Definition, singlePartition bool) ([]*sql.Query, error) {
 		return nil, err
 	}
 	accepts := d.OnLate == "accept" || d.OnOutOfOrder == "accept"
-	queries, err := sql.Compile(d.Query, sql.Options{
+	queries, err := sql.Compile(cmp.Or(d.Former.StandIn, d.Query), sql.Options{
 		PartitionKey: d.Key, SinglePartition: singlePartition, Regroup: d.Regroup, Inputs: d.Inputs.Map(), Outputs: d.Outputs.Map(),
-		Functions: d.Functions.Map(), References: d.References.Names(), Assume: d.Assume, Messages: d.Messages, Rules: d.Rules,
+		Functions: d.Functions.Map(), References: d.References.Names(), Assume: d.Assume, Messages: d.Messages,
 		Revises: accepts, RegroupOver: d.RegroupOver, TopicReferences: d.References.OfTopics(), WholeKeys: d.Former.WholeKeys,
 	})
 	if err != nil {
@@ -103,9 +103,6 @@ func windowPlans(d *Definition, singlePartition bool) (map[[32]byte]int, error) 
 // meaningOf returns the meaning of a query, with that of all other parts of its union.
 func meaningOf(q *sql.Query) string {
 	meaning := q.Meaning()
-	if q.Rules >= windows.Rules4 { // a running query could pass from one earlier version to the next
-		meaning += fmt.Sprintf(" rules %d", q.Rules)
-	}
 	for _, part := range q.Union {
 		meaning += part.Meaning()
 	}

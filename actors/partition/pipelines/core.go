@@ -76,10 +76,6 @@ type Options struct {
 
 	// Schemas is needed only for pipelines with a schema registry.
 	Schemas SchemaFinder
-
-	// SplitFrom is the first offset whose payload may hold several events: see
-	// payload.go.
-	SplitFrom int64
 }
 
 // Core keeps the windows of all queries over one partition of one source.
@@ -89,10 +85,8 @@ type Core struct {
 	pipes        []*pipeline // by name
 	scanner      *sql.Scanner
 	position     int64
-	version      uint64          // of the settings that the pipelines are of
-	rules        partition.Rules // in force at position
-	barriers     []Barrier       // passed so far
-	dropped      []string        // IDs of the pipelines whose state the next Save deletes
+	version      uint64   // of the settings that the pipelines are of
+	dropped      []string // IDs of the pipelines whose state the next Save deletes
 	effects      *partition.Effects
 	suppressed   bool
 	rested       bool // nothing has come since the core was restored: see tell
@@ -124,6 +118,7 @@ type Core struct {
 	marks        marks.Set // since the last Take
 	losses       marks.Set // since the last TakeLosses
 	recovery     Recovery
+	adopting     bool // see Adopting
 
 	// Of runs that are behind the core's position, or write only some of their rows: see lane.
 	lanes   []*lane
@@ -182,7 +177,6 @@ func New(o Options, position int64) *Core {
 		o.Compile = Compile
 	}
 	c := &Core{o: o, position: position, effects: &partition.Effects{}, stamp: windows.Unset, quiet: windows.Unset, quietRead: windows.Unset}
-	c.rules, c.barriers = partition.NewestRules, []Barrier{{Rules: partition.NewestRules}}
 	c.pieces = &pieces{}
 	c.byLog, c.recorded = o.LogTime, windows.Unset
 	c.property = func(name string) (string, bool) { return propertyOf(c.headers, c.readsMessages(), name) }
@@ -229,7 +223,6 @@ func (c *Core) rescan() {
 		p.bindFunctions()
 		p.bindRemarks()
 	}
-	c.applyRules()
 	c.guard.limit = c.limit()
 }
 
@@ -516,7 +509,7 @@ func (c *Core) Replay(e partition.Entry) error {
 	case partition.EntryReference:
 		return c.replayReference(e)
 	case partition.EntryRules:
-		return c.passBarrier(e)
+		return nil // only earlier releases write it, and all input has one meaning now
 	case partition.EntryResume:
 		for _, p := range c.pipes {
 			if p.id == string(e.Payload) && p.from == e.Position && p.reads(e.Position) {

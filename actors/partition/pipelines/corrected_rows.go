@@ -9,8 +9,8 @@ import (
 	"github.com/gemello/gemello/windows/rowid"
 )
 
-// A correction says how a row of another pipeline may replace an earlier row. A reader cannot take the
-// earlier row out of its state, so it must not add the later row.
+// A correction is a row of another pipeline that replaces an earlier row, because of GRACE, a restart in the past or a
+// repair. A reader cannot take the earlier row out of its state, so it must not add the later row.
 //
 // Only the record's headers decide. A rule that looked at the watermark would count a row twice while its
 // window is open in the reader.
@@ -51,18 +51,9 @@ func (s *sourceRow) read(r *partition.Record, e *sql.Envelope) {
 	}
 }
 
-// leastSkipped returns the least correction that a pipeline leaves out. A filter skips revisions too: its
-// rows have no identity, so its readers would add up all versions. No pipeline had read a repaired row
-// before Rules6.
-func leastSkipped(d *Definition) correction {
-	if d.Rules.OrNewest() >= windows.Rules6 {
-		return revised
-	}
-	return repaired
-}
-
-// skipsRow reports whether the current record is a correction that must count for the clock alone.
-func (p *pipeline) skipsRow() bool { return p.core.row.correction >= p.skipped }
+// skipsRow reports whether the current record is a correction that must count for the clock alone. A filter skips
+// revisions too: its rows have no identity, so its readers would add up all versions.
+func (p *pipeline) skipsRow() bool { return p.core.row.correction >= revised }
 
 // skipRow marks a correction, or reports it if the pipeline has no repairs. WHERE says nothing about
 // a correction, because the earlier row may have passed.

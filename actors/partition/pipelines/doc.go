@@ -21,8 +21,7 @@
 //     follow from the records and the journal: see package sql/actor.
 //   - In a chain, a pipeline follows the progress of the pipeline whose rows it reads: see [Guidance].
 //   - With the setting repair, late readings and corrected rows are marked instead of counted: see repairs.go.
-//   - A [Barrier] is the position from which the core uses a newer version of the rules that
-//     turn records into rows.
+//   - A pipeline adopts the state of an earlier release when it first recovers: see adoption.go.
 //
 // Package partition documents the guarantees of the core.
 package pipelines

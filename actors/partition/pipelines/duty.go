@@ -1,6 +1,7 @@
 package pipelines
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"strings"
@@ -68,6 +69,9 @@ type Duty struct {
 	// The run marks those rows in their headers, unless it SkipsPartial rows, as a backfill does.
 	Partial      map[int]windows.Span
 	SkipsPartial bool
+
+	// Suspension is empty unless the migration has suspended the run. It is the cause.
+	Suspension string
 
 	Held     bool   // the run must stand still
 	Outgoing bool   // the run is not the pipeline's newest
@@ -188,7 +192,7 @@ func (c *Core) steer(defs []Definition, version uint64, refused map[string]strin
 	var lanes []*lane
 	for _, d := range defs {
 		run, duty := RunOf(&d), c.dutyOf(&d)
-		stops := duty.Held || c.parks && refused[d.Name] != ""
+		stops := duty.Held || duty.Suspension != "" || c.parks && refused[d.Name] != ""
 		l, mine := old[run], running[run]
 		c.regroup(mine, &d)
 		if duty.Backfills && l == nil && len(mine) == 0 {
@@ -260,7 +264,7 @@ func (l *lane) wanted(refusal string) stopped {
 	if l.halted && l.resumes == duty.Resumes {
 		return stopped{duty.Held, l.cause, true, l.resumes}
 	}
-	return stopped{held: duty.Held, cause: refusal}
+	return stopped{held: duty.Held, cause: cmp.Or(duty.Suspension, refusal)}
 }
 
 // direct stops or starts the lane, and reports whether anything has changed.

@@ -1,7 +1,6 @@
 package pipelines
 
 import (
-	"crypto/sha256"
 	"fmt"
 	"slices"
 	"strings"
@@ -25,8 +24,8 @@ var clockQueries = []string{
 	SELECT deviceId, SUM(n) AS n, System.Timestamp() AS e INTO o FROM c GROUP BY deviceId, Tumbling(second, 10)`,
 }
 
-func clockDefinition(name, query string, rules partition.Rules) Definition {
-	return Definition{Name: name, Query: query, Rules: rules, Late: 5 * windows.Second, Early: DefaultEarly}
+func clockDefinition(name, query string) Definition {
+	return Definition{Name: name, Query: query, Late: 5 * windows.Second, Early: DefaultEarly}
 }
 
 // sendClocks sends the records of some seconds. The device "good" sends in each second. The device
@@ -57,38 +56,11 @@ func (r *rig) rowsWith(text string) []string {
 	return slices.DeleteFunc(slices.Clone(r.rows), func(row string) bool { return !strings.Contains(row, text) })
 }
 
-// The digests were computed by b9b78e02, in which this test runs without an upgrade. They cover the
-// saved state, whose keys contain the pipeline's ID, and the rows.
-func TestPipelinesOfVersion4KeepTheirStateAndRowsAfterAnUpgrade(t *testing.T) {
-	const want = "b947b09d d8af2460 9c078e8c e56f6c92 35b935b5 a641dff1 8d36dcb6 0940cbec"
-	for _, e := range []ending{kept, lost} {
-		var got []string
-		for _, query := range clockQueries {
-			g := newLegacyRig(t, Options{Source: "s", SinglePartition: true})
-			g.rules = partition.Rules4
-			g.plans([]Definition{clockDefinition("p", query, partition.Rules4)}, nil)
-			g.sendClocks(0, 12, "fast", "good")
-			g.flush()
-			state := fmt.Sprint(g.store)
-			g.rules = partition.NewestRules
-			g.change()
-			g.sendClocks(12, 15, "fast", "good")
-			g.crash(e)
-			g.sendClocks(15, 30, "fast", "good")
-			g.closeAll()
-			got = append(got, fmt.Sprintf("%.4x", sha256.Sum256(fmt.Append(nil, state, g.rows))))
-		}
-		if strings.Join(got, " ") != want {
-			t.Errorf("the queries have the digests %s, want %s", got, want)
-		}
-	}
-}
-
 func TestAFastClockChangesNoRowsOfOtherDevices(t *testing.T) {
 	for _, query := range clockQueries {
 		start := func() *rig {
 			g := newRig(t, Options{Source: "s", SinglePartition: true}, 0)
-			g.plans([]Definition{clockDefinition("p", query, partition.Rules5)}, nil)
+			g.plans([]Definition{clockDefinition("p", query)}, nil)
 			return g
 		}
 		both, good, fast := start(), start(), start()
@@ -108,16 +80,11 @@ func TestAFastClockChangesNoRowsOfOtherDevices(t *testing.T) {
 	}
 }
 
-func TestVersionsDoNotShareAWatermark(t *testing.T) {
+func TestAFastClockDelaysNoEdit(t *testing.T) {
 	g := newRig(t, Options{Source: "s", SinglePartition: true}, 0)
-	g.plans([]Definition{
-		clockDefinition("a", clockQueries[1], partition.Rules4), clockDefinition("b", clockQueries[1], partition.Rules5), clockDefinition("c", clockQueries[1], partition.Rules5),
-	}, nil)
+	g.plans([]Definition{clockDefinition("b", clockQueries[1])}, nil)
 	g.sendClocks(0, 4, "fast", "good")
-	if a, b, c := g.core.Watermark("a"), g.core.Watermark("b"), g.core.Watermark("c"); a != b+20*windows.Second || b != c {
-		t.Errorf("the watermarks are %s, %s and %s", a, b, c)
-	}
-	if reached := g.core.pipes[1].reached(); reached != g.core.Watermark("b") {
+	if reached := g.core.pipes[0].reached(); reached != g.core.Watermark("b") {
 		t.Errorf("an edit would wait until %s", reached)
 	}
 	if w, _ := g.core.Why("b", "good", 0, 0); !strings.Contains(w.Text, "ahead of its arrival") {

@@ -18,12 +18,12 @@ func (p *pipeline) fire(over []byte) (err error) {
 	if over != nil {
 		err = p.fireKey(over)
 	}
-	switch {
+	switch w := min(p.timeline.Watermark(nil), p.closesUpTo); {
 	case err != nil || len(p.stages) == 0:
 	case p.horizon != nil:
-		err = p.advanceInStrides(p.timeline.Watermark(nil))
+		err = p.advanceInStrides(w)
 	default:
-		err = p.advanceStages(p.timeline.Watermark(nil))
+		err = p.advanceStages(w)
 	}
 	if err != nil {
 		return p.stagesFailed(err)
@@ -33,9 +33,14 @@ func (p *pipeline) fire(over []byte) (err error) {
 
 // fireKey closes the windows of the leaves that the watermark of one key has passed.
 func (p *pipeline) fireKey(over []byte) error {
+	w := p.timeline.Watermark(over)
+	if earlier := p.core.recovery.Earlier; earlier != nil { // a checkpoint lacks the watermarks of keys
+		w = p.stillOpenAfter(w, earlier.Zones)
+	}
+
 	for _, n := range p.nodes {
 		if s, ok := n.stage.(stage.Direct); ok && n.query.IsLeaf() {
-			if err := s.AdvanceKey(over, p.timeline.Watermark(over)); err != nil {
+			if err := s.AdvanceKey(over, w); err != nil {
 				return err
 			}
 		}

@@ -15,7 +15,6 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/partitiontest"
 	spec "github.com/gemello/gemello/sql/pipeline"
-	"github.com/gemello/gemello/windows"
 )
 
 // gzipper returns a function that compresses texts with one writer, which is costly to create.
@@ -109,53 +108,6 @@ func TestLateRecordsKeepTheirBytes(t *testing.T) {
 	several := gz(fmt.Sprintf("t,v\r\n%s,1\r\n%s,2\r\n", partitiontest.Base, old))
 	if got, want := r.outcome(several), []string{`p {"v":1}`, "late late/p/2 " + old + ",2"}; !slices.Equal(got, want) {
 		t.Errorf("one of two events: %q, want %q", got, want)
-	}
-}
-
-func TestCompressedRecordsBeforeTheBarrierStayDeadLettersInAReplay(t *testing.T) {
-	value := gzipper(t)(`[{"v":1},{"v":2}]`)
-	for _, earlier := range []partition.Rules{partition.Rules1, partition.Rules2} {
-		for _, e := range []ending{kept, lost, moved} {
-			r := newLegacyRig(t, Options{Source: "s", SinglePartition: true})
-			r.rules = earlier
-			r.plans([]Definition{{Name: "p", Query: "SELECT COUNT(*) AS n INTO o FROM s GROUP BY TumblingWindow(second, 10)", Early: DefaultEarly}}, nil)
-			r.outcome(`{"v":0}`) // opens the window, so that a rebuild starts here
-			if got := r.outcome(value); !slices.Equal(got, []string{"dead malformed//0 " + value}) {
-				t.Fatalf("rules %d: %q", earlier, got)
-			}
-			r.rules = partition.Rules3
-			r.change()
-			r.outcome(value)
-			r.crash(e)
-			r.tick(partitiontest.Base + windows.Minute)
-			r.commit()
-			if len(r.rows) != 1 || !strings.HasSuffix(r.rows[0], `{"n":3}`) {
-				t.Errorf("rules %d, ending %d: %q", earlier, e, r.rows)
-			}
-		}
-	}
-}
-
-func TestANaNBeforeTheBarrierStaysADeadLetterInAReplay(t *testing.T) {
-	t.Parallel()
-	const value = `{"v":5,"w":nan}`
-	for _, e := range []ending{kept, lost, moved} {
-		r := newLegacyRig(t, Options{Source: "s", SinglePartition: true})
-		r.rules = partition.Rules5
-		r.plans([]Definition{{Name: "p", Query: "SELECT SUM(v) AS n, COUNT(w) AS w INTO o FROM s GROUP BY TumblingWindow(second, 10)", Early: DefaultEarly}}, nil)
-		r.outcome(`{"v":1}`) // opens the window, so that a rebuild starts here
-		if got := r.outcome(value); !slices.Equal(got, []string{"dead malformed//0 " + value}) {
-			t.Fatalf("before the barrier: %q", got)
-		}
-		r.rules = windows.Rules6
-		r.change()
-		r.outcome(value)
-		r.crash(e)
-		r.tick(partitiontest.Base + windows.Minute)
-		r.commit()
-		if len(r.rows) != 1 || !strings.HasSuffix(r.rows[0], `{"n":6,"w":0}`) {
-			t.Errorf("ending %d: %q", e, r.rows)
-		}
 	}
 }
 

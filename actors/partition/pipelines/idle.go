@@ -67,7 +67,7 @@ const settleTime = 3 * windows.Second
 type Peers func(l *Lead, id string, union bool)
 
 // IdlesApart reports whether the host must call TickApart instead of Tick.
-func (c *Core) IdlesApart() bool { return c.o.ProducerTime && !c.byLog && !c.legacy() }
+func (c *Core) IdlesApart() bool { return c.o.ProducerTime && !c.byLog }
 
 // noteArrival keeps the arrival clock that follows from the partition's records alone.
 func (c *Core) noteArrival(r *partition.Record) {

@@ -281,9 +281,8 @@ func TestAnEmptyTopicHoldsUpNoUnion(t *testing.T) {
 	}
 }
 
-func TestClocksIdleTogetherBeforeTheBarrierAndWhereTheLogStamps(t *testing.T) {
-	legacy := newLegacyRig(t, Options{Source: "s", ProducerTime: true}).core
-	for name, c := range map[string]*Core{"legacy": legacy, "devices": New(Options{FromDevices: true}, 0), "log time": New(Options{ProducerTime: true, LogTime: true}, 0)} {
+func TestClocksIdleTogetherWhereTheLogStamps(t *testing.T) {
+	for name, c := range map[string]*Core{"devices": New(Options{FromDevices: true}, 0), "log time": New(Options{ProducerTime: true, LogTime: true}, 0)} {
 		if c.IdlesApart() {
 			t.Errorf("%s: pipelines idle apart", name)
 		}

@@ -103,6 +103,7 @@ func (l *lane) reach(offset int64) error {
 		if err := c.endStep(l.position, false); err != nil {
 			return err
 		}
+		c.endLimits()
 		c.Suppress(false)
 		if l.stopped != (stopped{}) {
 			l.feed = nil
@@ -140,21 +141,16 @@ func (f *Feed) Join() error {
 // no entry for it: the run began further back than the journal is read.
 type due struct {
 	offset  int64
-	rules   partition.Rules // of a barrier
-	pipe    *pipeline       // otherwise, whose arrival clock moves
+	pipe    *pipeline // whose arrival clock moves
 	arrival windows.Tick
 }
 
-// schedule lists what is due for a replay from an offset on, if a pipeline is or was in a lane.
-func (c *Core) schedule(barriers []Barrier, from int64) {
+// Schedule lists what is due for a replay from an offset on, if a pipeline is or was in a lane. It must
+// follow Resume or Rebuild.
+func (c *Core) Schedule(from int64) {
 	c.due = nil
 	if !slices.ContainsFunc(c.pipes, func(p *pipeline) bool { return p.laned }) {
 		return
-	}
-	for _, b := range barriers {
-		if b.From > from {
-			c.due = append(c.due, due{offset: b.From, rules: b.Rules})
-		}
 	}
 	for _, p := range c.pipes {
 		if d := p.duty; d != nil && d.Arrival != windows.Unset && p.from == d.Start && d.ArrivalFrom >= max(p.begin, from) {
@@ -168,9 +164,8 @@ func (c *Core) schedule(barriers []Barrier, from int64) {
 func (c *Core) passDue(offset int64) (err error) {
 	for len(c.due) > 0 && c.due[0].offset <= offset && err == nil {
 		d := c.due[0]
-		if c.due = c.due[1:]; d.pipe == nil {
-			err = c.passBarrier(barrierEntry(d.rules, d.offset))
-		} else if err = c.part(); err == nil {
+		c.due = c.due[1:]
+		if err = c.part(); err == nil {
 			c.Skip(d.offset)
 			if err = d.pipe.advance(d.arrival); err == nil {
 				err = c.endStep(d.offset, false)

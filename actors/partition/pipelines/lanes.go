@@ -155,7 +155,8 @@ func (l *lane) openAt(clocks []Clock) error {
 	}
 	c.Suppress(true)
 	l.core, l.began, l.stale, l.hasReferences = c, from, false, false
-	return c.StartUnder(l.main.barriers, from)
+	c.Schedule(from)
+	return nil
 }
 
 func (l *lane) newCore(position int64) *Core {
@@ -198,7 +199,7 @@ func (l *lane) startReferences(from int64) error {
 func (c *Core) park(d Definition, pipes []*pipeline) (*lane, error) {
 	l := &lane{main: c, def: d, position: c.position, began: c.position, reached: windows.Unset}
 	l.core = l.newCore(c.position)
-	l.core.rules, l.core.barriers, l.core.stamp, l.core.guard.now = c.rules, c.barriers, c.stamp, c.guard.now
+	l.core.stamp, l.core.guard.now = c.stamp, c.guard.now
 	l.core.letters, l.core.divided = c.letters, c.divided
 	for _, p := range pipes {
 		p.core, p.laned = l.core, true
@@ -288,9 +289,16 @@ func (l *lane) appendClocks(clocks []Clock) []Clock {
 func (l *lane) load(checkpoint []Clock, ids []string) {
 	l.clocks, l.stale = nil, true
 	for _, at := range checkpoint {
-		if !at.Lane.Behind || !slices.Contains(ids, at.ID) {
+		if !slices.Contains(ids, at.ID) {
 			continue
 		}
+		if l.duty().Suspension != "" {
+			at = l.parkedEntry(at)
+		}
+		if !at.Lane.Behind {
+			continue
+		}
+
 		l.position, l.reached = at.Lane.Position, at.Lane.Reached
 		l.stopped = stopped{at.Lane.Held, at.Reason, at.Lane.Halted, at.Lane.Resumes}
 		at.Suspended, at.Reason, at.Cause, at.Lane = false, "", Cause{}, Lane{Used: true, Born: at.Lane.Born}
@@ -298,7 +306,8 @@ func (l *lane) load(checkpoint []Clock, ids []string) {
 	}
 }
 
-// restoreLane adds a stopped lane for a definition if the checkpoint says that it is behind.
+// restoreLane adds a stopped lane for a definition if the checkpoint says that it is behind, or if
+// its duty has a suspension.
 func (c *Core) restoreLane(d Definition, pipes []*pipeline, checkpoint []Clock) error {
 	l := &lane{main: c, def: d}
 	if l.load(checkpoint, idsOf(pipes)); len(l.clocks) == 0 {

@@ -68,12 +68,8 @@ func (p *pipeline) acceptLoss(want *Clock) error {
 			clocks.Arrival = clocks.Watermark
 		}
 	}
-	if err := p.reachArrival(clocks); err != nil {
+	if err := p.raiseClocks(clocks); err != nil {
 		return err
-	}
-	if now := p.timeline.Clocks(); now.Watermark < clocks.Watermark || now.Newest < clocks.Newest {
-		now.Newest, now.Watermark = max(now.Newest, clocks.Newest), max(now.Watermark, clocks.Watermark)
-		p.timeline.Reset(now)
 	}
 	p.countLoss()
 	// A lane that was halted within a step has not counted its windows.

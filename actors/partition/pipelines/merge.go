@@ -35,9 +35,6 @@ func (c *Core) merge(r *partition.Record) error {
 		c.refuse(r, partition.ReasonMalformed, err.Error())
 		return nil
 	}
-	if s.rules > c.rules {
-		return partition.ErrPlans // the settings with the sender's rules must come first
-	}
 	for _, p := range c.pipes {
 		if p.tag != s.pipeline {
 			continue
@@ -59,6 +56,7 @@ func (c *Core) merge(r *partition.Record) error {
 		}
 		p.figures.Work++
 		p.node.rowsIn++
+		s.time = p.query.Window.PresentEdge(s.time)
 		before := p.timeline.Clocks()
 		if p.horizon != nil {
 			p.horizon.note(p, r.Offset, s.time, before)

@@ -17,20 +17,10 @@ import (
 // position between them, so a record counts as a whole. A rebuild can only
 // begin with a whole record: a rewind mark made by its fifth event has the clocks
 // from before the first.
-//
-// The first release read one object a record and refused what lies around it, too.
-// Records that it has applied are refused again when they are replayed, or the
-// clocks would not be those of the checkpoint: SplitFrom is where its part ends.
-
-// SplitFrom returns the first offset whose record may hold several events.
-func (c *Core) SplitFrom() int64 { return c.o.SplitFrom }
 
 // readJSON gives the events of a record to the pipelines that read JSON. One plain object, the usual
 // payload, needs no decoder.
 func (c *Core) readJSON(r *partition.Record) error {
-	if r.Offset < c.o.SplitFrom {
-		return c.readEvent(r, r.Value)
-	}
 	if c.scan(payload.Object(&c.envelope, r.Value)) == nil {
 		return c.apply(r)
 	}

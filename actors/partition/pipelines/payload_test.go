@@ -48,15 +48,6 @@ func TestEventsOfOneRecord(t *testing.T) {
 	}
 }
 
-// What the first release has refused is refused again by a replay.
-func TestRecordsOfTheFirstReleaseAreOneEvent(t *testing.T) {
-	rows := projected(t, Options{Source: "s", SinglePartition: true, SplitFrom: 3},
-		`[{"v":1}]`, "{\"v\":2}\x00", "{\"v\":3}\n{\"v\":4}", `[{"v":5},{"v":6}]`)
-	if len(rows) != 5 || !slices.Equal(rows[3:], []string{`o "d" {"v":5}`, `o "d" {"v":6}`}) {
-		t.Errorf("rows\n%s", strings.Join(rows, "\n"))
-	}
-}
-
 // batched puts several readings into many of a stream's records.
 func batched(r *rand.Rand, steps []step) []step {
 	for i := range steps {
@@ -92,7 +83,7 @@ func TestCrashesLeaveTheRowsOfSeveralEvents(t *testing.T) {
 				for seed := range seedCount(3) {
 					r := rand.New(rand.NewPCG(seed, 11))
 					steps := batched(r, stream(r, 120, [][]Definition{{def}}))
-					o := Options{Source: "s", SinglePartition: true, SplitFrom: int64(seed * 30)}
+					o := Options{Source: "s", SinglePartition: true}
 					want := uncrashed(t, o, steps)
 					if len(want.rows) < 5 {
 						t.Fatalf("seed %d: only %d rows: the test tests nothing", seed, len(want.rows))

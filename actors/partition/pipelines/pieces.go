@@ -31,7 +31,7 @@ import (
 // # Invariants
 //
 //   - The order of a pipeline's outputs within a step follows from the input and the journal alone.
-//     To change that order takes a new version of the rules.
+//     A release that changes this order needs a step in package migration.
 //   - State is saved only between steps. A tick is journaled, and the shuffle topic hears of a
 //     watermark, only when the step has ended. So replays and standby copies never see half a step.
 //   - A pipeline that is suspended within a step takes its count along into its lane.
@@ -176,8 +176,7 @@ func (p *pipeline) pause() error {
 	if live && c.o.Deleted != nil && c.o.Deleted(RunOf(&p.def)) {
 		return errDeleted
 	}
-	// Nodes that know only earlier rules cannot read the checkpoint of a piece.
-	return c.o.Pause(live && main.rules >= partition.Rules4)
+	return c.o.Pause(live)
 }
 
 // stagesFailed handles an error of the pipeline's stages. A deleted pipeline gives up its state and

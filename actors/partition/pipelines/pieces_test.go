@@ -220,13 +220,6 @@ func TestADeletedPipelineGivesUpItsStep(t *testing.T) {
 	}
 }
 
-func TestNoPieceIsCommittedBeforeAllNodesAreUpgraded(t *testing.T) {
-	g := newCrowd(t, Definition{Query: crowdQueries["sessions"]}, Options{})
-	g.check(g.core.StartUnder([]Barrier{{Rules: partition.Rules3}}, 0))
-	g.between = func() error { return killed{} }
-	g.check(g.core.Tick(afterCrowd, afterCrowd))
-}
-
 // 8f530b4f divided a step on the shuffle topic by journal entries before the step's record.
 func TestACheckpointWithAPartlyAdvancedWatermarkOpens(t *testing.T) {
 	defs := []Definition{{Name: "p", Early: windows.Hour, Query: "SELECT LAG(v) OVER (LIMIT DURATION(second, 5)) AS v INTO o FROM s"}}

@@ -54,13 +54,13 @@ type pipeline struct {
 	others    []reader          // of the leaves after the first
 	interrupt func() error      // see Core.Interrupt; usually nil
 
-	format    *format      // nil: all pipelines of the core read JSON
-	inherited windows.Tick // see firstWatermark
-	accepts   bool         // late records may revise rows
-	skipped   correction   // see leastSkipped
-	suspended bool
-	cause     string
-	skips     string // rows for which user functions are not called: see calls
+	format     *format      // nil: all pipelines of the core read JSON
+	inherited  windows.Tick // see firstWatermark
+	accepts    bool         // late records may revise rows
+	closesUpTo windows.Tick // limits the watermark of the stages: see beginAdoption
+	suspended  bool
+	cause      string
+	skips      string // rows for which user functions are not called: see calls
 
 	def Definition
 	id  string // name@hash: another query under the same name is another pipeline

@@ -59,11 +59,9 @@ func (p *pipeline) carry(r *partition.Record) bool {
 func (p *pipeline) feed(r *partition.Record, element int, ts windows.Tick, key []byte, values []windows.Value) error {
 	n, origin := p.node, p.core.o.Partition
 	row := &n.out
-	row.Time, row.Origin, row.Offset, row.RecordKey, row.Values = ts, origin, r.Offset, key, values
-	if p.def.Rules.OrNewest() >= windows.Rules5 {
-		// The events of one record can take different paths, so only the offset can restore their order.
-		row.Offset = sql.EventOffset(r.Offset, r.Event)
-	}
+	row.Time, row.Origin, row.RecordKey, row.Values = ts, origin, key, values
+	// The events of one record can take different paths, so only the offset can restore their order.
+	row.Offset = sql.EventOffset(r.Offset, r.Event)
 	row.ID = stage.MixID(stage.MixID(uint64(r.Offset), uint64(origin)), uint64(r.Event)<<32|uint64(element))
 	if p.duty != nil && !p.takesRetimed(r.Offset, row) {
 		return nil

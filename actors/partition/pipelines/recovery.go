@@ -17,6 +17,8 @@ type Recovery struct {
 	OldStore bool
 	// MayLose lets a pipeline continue although its state cannot be rebuilt: see Loss.
 	MayLose bool
+	// Earlier is nil unless an earlier release has written the checkpoint.
+	Earlier *EarlierRelease
 
 	journalCut bool
 }
@@ -110,6 +112,8 @@ func (p *pipeline) reachCheckpoint(want *Clock) error {
 	switch {
 	case got == want.Clocks && open == want.OpenWindows:
 		return nil
+	case !r.journalCut && p.mayDiffer():
+		return p.adopt(want)
 	case r.MayLose && (p.fromLog || r.journalCut): // another attempt would give the same result
 		p.miss(p.begin, Retained{Start: c.position, Arrival: r.Input.Now, Now: r.Input.Now}, want)
 		return p.acceptLoss(want)
@@ -135,4 +139,17 @@ func (p *pipeline) reachArrival(want windows.Clocks) error {
 		return p.moveClock(want.Arrival)
 	}
 	return p.advance(want.Arrival)
+}
+
+// raiseClocks is reachArrival, and also raises the watermark and the newest time to those of the checkpoint.
+func (p *pipeline) raiseClocks(want windows.Clocks) error {
+	if err := p.reachArrival(want); err != nil {
+		return err
+	}
+
+	if now := p.timeline.Clocks(); now.Watermark < want.Watermark || now.Newest < want.Newest {
+		now.Newest, now.Watermark = max(now.Newest, want.Newest), max(now.Watermark, want.Watermark)
+		p.timeline.Reset(now)
+	}
+	return nil
 }

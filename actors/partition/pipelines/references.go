@@ -150,7 +150,7 @@ func (c *Core) UseReferences(newest map[string]uint64) (bool, error) {
 			return false, fmt.Errorf("cannot switch the reference data '%s' to the requested version, because that version has been deleted", key)
 		}
 		v := ReferenceVersion{ID: id, From: c.position}
-		if len(r.versions) > 0 && c.rules >= partition.Rules4 { // earlier checkpoints have no room for the time
+		if len(r.versions) > 0 {
 			v.Passed = c.joinedUpTo(pipeline)
 		}
 		r.versions, r.switched = append(r.versions, v), true

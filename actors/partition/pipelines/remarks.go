@@ -64,7 +64,7 @@ func RemediesOf(d *Definition, queries []*sql.Query, enrichments []string) remar
 	}
 
 	repaired := *d
-	repaired.Repair, repaired.Rules = d.Late+windows.Day, windows.NewestRules // an apply with repair switches the rules
+	repaired.Repair = d.Late + windows.Day
 	err := CheckRepair(&repaired, queries, enrichments)
 	windowed := slices.ContainsFunc(queries, func(q *sql.Query) bool { return q.Window != nil })
 	final := slices.ContainsFunc(queries, func(q *sql.Query) bool { return q.HasOperator() || q.Input != nil || (q.TwoStages && len(q.Over) > 0) })
@@ -172,9 +172,7 @@ func (p *pipeline) noteTime(t *remark.Tally, r *partition.Record, v windows.Verd
 	e := remark.Event{Kind: remark.Ahead, Text: rulingTexts[v.Ruling], Value: windows.DatetimeOf(event), Span: event - arrival}
 	switch {
 	case v.Ruling == windows.Accepted:
-		if p.query.Rules < windows.Rules5 && len(p.query.Over) == 0 && e.Span > p.def.OutOfOrder {
-			e.Text = "the record advanced the watermark of all devices, which gemello pipeline upgrade prevents"
-		} else if e.Span <= windows.Minute {
+		if e.Span <= windows.Minute {
 			return // the device only delays its own rows a little
 		}
 	case v.Reason == windows.Early:

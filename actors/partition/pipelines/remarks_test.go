@@ -69,25 +69,6 @@ func TestRemarksExplainWhatWasNotUsedAsItWasSent(t *testing.T) {
 	}
 }
 
-func TestARemarkNamesTheFastClockThatMovesOtherDevices(t *testing.T) {
-	const now = 20_000 * windows.Day
-	core := New(Options{FromDevices: true, Partitions: 1}, 0)
-	d := Definition{Name: "p", Query: "SELECT t INTO o FROM devices TIMESTAMP BY t", Early: DefaultEarly, Rules: windows.Rules4}
-	if _, err := core.Switch([]Definition{d}, 1, nil); err != nil {
-		t.Fatal(err)
-	}
-	sender, at := "fast", now+30*windows.Second
-	for i := range int64(101) {
-		if err := core.Apply(&partition.Record{Offset: i, Arrival: now, Key: []byte(sender), Value: fmt.Appendf(nil, `{"t":"%s"}`, at)}); err != nil {
-			t.Fatal(err)
-		}
-		sender, at = "good", now
-	}
-	if got := core.Remarks(now)["p"].Lines(""); len(got) != 2 || !strings.Contains(got[1], `30s ahead (example from "fast"`) {
-		t.Errorf("%q", got)
-	}
-}
-
 func TestAdviceNamesOnlySettingsThatTheQueryAccepts(t *testing.T) {
 	const sums = "SELECT SUM(v) AS v INTO o FROM devices TIMESTAMP BY t GROUP BY deviceId, "
 	for query, want := range map[string]remark.Remedies{

@@ -7,7 +7,6 @@ import (
 
 	"github.com/gemello/gemello/internal/duration"
 	"github.com/gemello/gemello/sql"
-	"github.com/gemello/gemello/windows"
 )
 
 // CheckRepair refuses the setting repair if the queries or other settings rule it out. enrichments are the
@@ -19,8 +18,6 @@ func CheckRepair(d *Definition, queries []*sql.Query, enrichments []string) erro
 	err := ObstacleToRepair(d, queries, enrichments)
 	switch {
 	case err != nil:
-	case d.Rules.OrNewest() < windows.Rules6:
-		err = fmt.Errorf("the pipeline follows version %d of the SQL rules; use version %d or later", d.Rules, windows.Rules6)
 	case slices.ContainsFunc(queries, func(q *sql.Query) bool { return q.Grace > 0 }):
 		err = errors.New("GRACE corrects rows too; remove GRACE and the action accept")
 	case d.OnLate == "accept" || d.OnOutOfOrder == "accept":

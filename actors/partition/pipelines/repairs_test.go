@@ -169,20 +169,19 @@ func TestAReaderNeverAddsACorrectedRow(t *testing.T) {
 	for _, chained := range []bool{false, true} {
 		guidance := Guidance{Chained: chained, Progress: WriterProgress{Watermark: afterMidnight(1000)}}
 		g := newMarkingRig(t, Options{Guide: func(Run, *sql.Query, string) Guidance { return guidance }})
-		stored, filter := minuteSums("stored", "t", 0), minuteSums("passing", "t", 0)
-		stored.Rules, filter.Query = windows.Rules5, "SELECT v INTO passing FROM s TIMESTAMP BY t"
-		g.plans([]Definition{minuteSums("a", "t", windows.Hour), minuteSums("b", "t WHERE v = 1", windows.Hour), minuteSums("c", "t", 0), stored, filter}, nil)
+		filter := minuteSums("passing", "t", 0)
+		filter.Query = "SELECT v INTO passing FROM s TIMESTAMP BY t"
+		g.plans([]Definition{minuteSums("a", "t", windows.Hour), minuteSums("b", "t WHERE v = 1", windows.Hour), minuteSums("c", "t", 0), filter}, nil)
 		g.check(g.core.BeginChains())
 		for i, l := range []rowid.Label{{}, {Revision: 1}, {Rewritten: true}, {Repaired: true}, {Repaired: true, Withdrawn: true}} {
 			g.send(10+i, 15, 1<<i, l)
 		}
 		g.wantRemark(t, "c", remark.SkippedCorrection)
-		g.wantRemark(t, "stored", remark.SkippedCorrection)
 		g.wantRemark(t, "passing", remark.SkippedCorrection)
 		g.commit()
 		g.crash(lost)
 		times := map[bool]string{true: "/d 11..14 x0", false: "/d 10..14 x0"}[chained]
-		g.want(t, `a{"v":1}`, `b{"v":1}`, `c{"v":1}`, `stored{"v":7}`, `passing{"v":1}`, "mark a"+times, "mark b"+times)
+		g.want(t, `a{"v":1}`, `b{"v":1}`, `c{"v":1}`, `passing{"v":1}`, "mark a"+times, "mark b"+times)
 	}
 }
 
@@ -194,14 +193,12 @@ func TestAReaderFollowsACorrectionOfAnyAge(t *testing.T) {
 	g.want(t, "mark a/d 9..10 x0")
 }
 
-func TestTheTimeOfARowIsItsWindowEndFromRules6On(t *testing.T) {
+func TestTheTimeOfARowIsItsWindowEnd(t *testing.T) {
 	g := newMarkingRig(t, Options{})
-	stored := minuteSums("stored", "$time", 0)
-	stored.Rules = windows.Rules5
-	g.plans([]Definition{minuteSums("a", "$time", 0), stored}, nil)
+	g.plans([]Definition{minuteSums("a", "$time", 0)}, nil)
 	g.send(60, 62, 1, rowid.Label{})
 	g.send(61, 63, 2, rowid.Label{})
-	g.want(t, `a{"v":1}`, `a{"v":2}`, `stored{"v":3}`)
+	g.want(t, `a{"v":1}`, `a{"v":2}`)
 }
 
 func TestWindowsThatLackInputAreMarked(t *testing.T) {

@@ -207,10 +207,15 @@ func (c *Core) restore(defs []Definition, version uint64, checkpoint []Clock, fi
 			return err
 		}
 		wanted[d] = len(list)
-		for _, p := range list {
-			byID[p.id] = p
+		if c.lane == nil && c.dutyOf(&d).Suspension != "" { // see parkedEntry
+			err = c.restoreLane(d, list, checkpoint)
+		} else {
+			err = c.restoreLane(d, list, behind)
+			for _, p := range list {
+				byID[p.id] = p
+			}
 		}
-		if err := c.restoreLane(d, list, behind); err != nil {
+		if err != nil {
 			return err
 		}
 	}
@@ -223,6 +228,7 @@ func (c *Core) restore(defs []Definition, version uint64, checkpoint []Clock, fi
 		p.from, p.suspended, p.cause = at.From, at.Suspended, at.Reason
 		p.laned, p.born, p.skips = at.Lane.Used, at.Lane.Born, at.Skips
 		p.resumeAt(at)
+		p.beginAdoption(at)
 		if err := fill(p, at); err != nil {
 			return fmt.Errorf("pipeline %q: %w", p.def.Name, err)
 		}
@@ -250,7 +256,10 @@ func (c *Core) restore(defs []Definition, version uint64, checkpoint []Clock, fi
 func (c *Core) Check(checkpoint []Clock) error {
 	suppressed := c.suppressed
 	c.suppressed = true
-	defer func() { c.suppressed, c.recovery = suppressed, Recovery{} }()
+	defer func() {
+		c.suppressed, c.recovery = suppressed, Recovery{}
+		c.endLimits()
+	}()
 	err := c.passDue(c.position)
 	if err == nil {
 		err = c.reachChains(checkpoint)

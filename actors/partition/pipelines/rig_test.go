@@ -30,8 +30,9 @@ type rig struct {
 	version uint64
 	refused map[string]string
 	duties  map[Run]*Duty
-	rules   partition.Rules           // of the hub
-	ruled   map[int64]partition.Rules // under which each offset was applied
+	// earlier is the release that the next recovery takes to have written the checkpoint.
+	earlier *EarlierRelease
+	compile func(*Definition, bool) ([]*sql.Query, error) // nil: Compile
 
 	journal []partition.Entry
 	rows    []string // committed outputs
@@ -58,11 +59,10 @@ type point struct {
 	journal  int // entries
 	version  uint64
 	clocks   []Clock
-	barriers []Barrier
 }
 
 func newRig(t testing.TB, o Options, budget int64) *rig {
-	r := &rig{t: t, options: o, budget: budget, store: partitiontest.Memory{}, rules: partition.NewestRules, ruled: map[int64]partition.Rules{}}
+	r := &rig{t: t, options: o, budget: budget, store: partitiontest.Memory{}}
 	r.options.DeadLetter, r.options.Late, r.options.Repairs = "dead", "late", "repairs"
 	if o.Functions == nil {
 		engine := udf.NewEngine()
@@ -98,6 +98,9 @@ func (r *rig) fresh(position int64) {
 	}
 	r.cores++
 	o := r.options
+	if r.compile != nil {
+		o.Compile = r.compile
+	}
 	o.State, o.Actors.TopicPrefix = r.store, stateTopic
 	o.Snapshots = SnapshotOptions{Load: r.loadSnapshot, Ready: func() bool { return r.mayLose }}
 	o.PieceBytes = cmp.Or(o.PieceBytes, 3*workBytes)
@@ -139,7 +142,6 @@ func (r *rig) feed(rec partition.Record) {
 	for r.recovers(r.core.Apply(&rec)) {
 		r.look(r.clocks)
 	}
-	r.checkRules(rec.Offset)
 	partitiontest.Scribble(rec.Key, rec.Value)
 }
 
@@ -190,7 +192,7 @@ func (r *rig) commit() {
 		}
 	}
 	clocks, version := r.core.Clock()
-	r.last = &point{position: r.core.Position(), journal: len(r.journal), version: version, clocks: clocks, barriers: r.core.Barriers()}
+	r.last = &point{position: r.core.Position(), journal: len(r.journal), version: version, clocks: clocks}
 }
 
 func (r *rig) flush() {
@@ -215,8 +217,6 @@ func (r *rig) change() {
 	r.t.Helper()
 	r.flush()
 	r.look(r.clocks)
-	adopted, err := r.core.Adopt(r.rules)
-	r.check(err)
 	same := r.core.Runs(r.defs) && len(r.refused) == 0
 	changed, err := r.core.Switch(r.defs, r.version, r.refused)
 	r.check(err)
@@ -224,7 +224,7 @@ func (r *rig) change() {
 	if changed && same {
 		r.t.Error("a core that ran the pipelines already was changed")
 	}
-	if changed || adopted {
+	if changed {
 		r.commit()
 	}
 }
@@ -262,15 +262,14 @@ func (r *rig) crash(e ending) {
 	if r.saved != nil {
 		from, journal = r.saved.position, r.saved.journal
 		r.core.Skip(from)
-		r.check(r.core.StartUnder(r.saved.barriers, from))
 		err = r.core.Resume(r.defs, r.last.version, r.last.clocks, r.saved.clocks)
 		if r.core.RebuiltSome() {
 			from, journal = r.core.Position(), 0
-			r.check(r.core.StartUnder(r.last.barriers, from))
+			r.core.Schedule(from)
 		}
 	} else {
 		from, err = r.core.Rebuild(r.defs, r.last.version, r.last.clocks, r.last.position)
-		r.check(r.core.StartUnder(r.last.barriers, from))
+		r.core.Schedule(from)
 	}
 	r.check(err)
 	var entries []partition.Entry

@@ -39,12 +39,8 @@ type likeness struct {
 	time    string // TIMESTAMP BY
 	stamped bool
 	hides   bool // the payload's deviceId
-	legacy  bool
 	clocks  windows.Clocks
-
-	repairs  bool
-	skipped  correction
-	rowTimes bool // $time is the time of a row's window
+	repairs bool
 }
 
 // trailsFirstWatermark reports whether the pipeline's watermark has yet to jump to that of an earlier hub, or
@@ -65,11 +61,8 @@ func (p *pipeline) likeness(offset int64) (likeness, bool) {
 		policy.Leads.From = windows.Unset
 	}
 	l := likeness{
-		format: p.format, policy: policy, time: p.query.TimePlan(), stamped: p.stamped(), hides: p.query.HidesDevice(), legacy: p.legacy(),
+		format: p.format, policy: policy, time: p.query.TimePlan(), stamped: p.stamped(), hides: p.query.HidesDevice(),
 		clocks: p.timeline.Clocks(), repairs: p.def.Repair > 0,
-	}
-	if !p.core.readsMessages() {
-		l.skipped, l.rowTimes = p.skipped, p.def.Rules.OrNewest() >= windows.Rules6
 	}
 	return l, true
 }

@@ -3,7 +3,6 @@ package pipelines
 import (
 	"encoding/binary"
 	"fmt"
-	"math"
 	"slices"
 
 	"github.com/gemello/gemello/actors/partition"
@@ -46,7 +45,10 @@ import (
 // Versions and kinds of records on the shuffle topic (docs/internals/formats/shuffle.md).
 const (
 	shuffleVersion1 = 1
-	shuffleVersion2 = 2 // names the sender's rules
+	shuffleVersion2 = 2 // names a version of the SQL rules, which only earlier releases heed
+
+	// shuffleRules is the version that a node of 0.7 expects.
+	shuffleRules = 7
 
 	shufflePartial    = 1
 	shuffleWatermark  = 2
@@ -57,22 +59,17 @@ const (
 // shuffled is a record of the shuffle topic.
 type shuffled struct {
 	kind     byte
-	pipeline [8]byte         // in which the ids of the pipelines at both ends end
-	rules    partition.Rules // that the sender follows; 0 in a record of the first version
-	settings uint64          // version of those that the sender runs by
-	from     int32           // partition of the source; see upstream for several sources
-	of       int32           // how many there are
+	pipeline [8]byte // in which the ids of the pipelines at both ends end
+	settings uint64  // version of those that the sender runs by
+	from     int32   // partition of the source; see upstream for several sources
+	of       int32   // how many there are
 	time     windows.Tick
 	partial  []byte // or the rows of a batch, whose time is that of the newest row
 }
 
 func (s *shuffled) append(dst []byte) []byte {
-	if s.rules <= partition.Rules1 {
-		dst = append(append(dst, shuffleVersion1, s.kind), s.pipeline[:]...)
-	} else {
-		dst = append(append(dst, shuffleVersion2, s.kind), s.pipeline[:]...)
-		dst = binary.AppendUvarint(dst, uint64(s.rules))
-	}
+	dst = append(append(dst, shuffleVersion2, s.kind), s.pipeline[:]...)
+	dst = binary.AppendUvarint(dst, shuffleRules)
 	dst = binary.AppendUvarint(dst, s.settings)
 	dst = binary.AppendUvarint(dst, uint64(s.from))
 	dst = binary.AppendUvarint(dst, uint64(s.of))
@@ -90,14 +87,14 @@ func (s *shuffled) decode(b []byte) error {
 		return errBadShuffled
 	}
 	version := b[0]
-	s.kind, s.rules = b[1], 0
+	s.kind = b[1]
 	b = b[2+copy(s.pipeline[:], b[2:]):]
 	if version == shuffleVersion2 {
-		v, n := binary.Uvarint(b)
-		if n <= 0 || v <= uint64(partition.Rules1) || v > math.MaxUint32 {
+		_, n := binary.Uvarint(b)
+		if n <= 0 {
 			return errBadShuffled
 		}
-		s.rules, b = partition.Rules(v), b[n:]
+		b = b[n:]
 	}
 	var numbers [3]uint64
 	for i := range numbers {
@@ -150,7 +147,7 @@ func (p *pipeline) shuffleWidth() int32 { return p.def.ShuffleWidth(p.core.o.Shu
 func (p *pipeline) shuffled(kind byte, t windows.Tick) shuffled {
 	parts := int32(p.segment.parts)
 	return shuffled{
-		kind: kind, pipeline: p.to, rules: p.core.rules, settings: p.core.version, time: t,
+		kind: kind, pipeline: p.to, settings: p.core.version, time: t,
 		from: p.core.o.Partition*parts + int32(p.segment.part), of: p.core.o.Partitions * parts,
 	}
 }

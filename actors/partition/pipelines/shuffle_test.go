@@ -1,6 +1,7 @@
 package pipelines
 
 import (
+	"encoding/hex"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -203,6 +204,17 @@ func TestLateRecordsReviseGroupsOverSeveralPartitions(t *testing.T) {
 					}
 				}
 			}
+		}
+	}
+}
+
+func TestShuffleRecordsHaveTheirDocumentedBytes(t *testing.T) {
+	const written = "0201" + "0102030405060708" + "07" + "0c030828ff"
+	for _, stored := range []string{written, "0101" + "0102030405060708" + "0c030828ff", "0201" + "0102030405060708" + "02" + "0c030828ff"} {
+		b, _ := hex.DecodeString(stored)
+		var s shuffled
+		if err := s.decode(b); err != nil || s.settings != 12 || hex.EncodeToString(s.append(nil)) != written {
+			t.Errorf("%s is decoded as %+v, %v", stored, s, err)
 		}
 	}
 }

@@ -58,7 +58,6 @@ func (p *pipeline) windowOptions(q *sql.Query) windows.Options {
 		PerKey:     len(q.Over) > 0 && !p.core.o.Merges,
 		AcceptLate: late,
 		Grace:      grace,
-		Legacy:     p.legacy(),
 		Reorder:    q.Reorder(),
 	}
 }

@@ -67,7 +67,7 @@ func (p *pipeline) resumeAt(at *Clock) {
 
 // Unfinished reports whether the core was recovered from a checkpoint in the middle of a step, and has
 // not repeated that step yet. The host must call RepeatTick before it applies records. Until the step
-// has ended, the only change that the host may make is SuspendRefused, because new rules or reference
+// has ended, the only change that the host may make is SuspendRefused, because new plans or reference
 // data would change the rows of the step.
 func (c *Core) Unfinished() bool { return c.unfinished.Kind != 0 }
 

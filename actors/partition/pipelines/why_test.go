@@ -63,7 +63,7 @@ func TestWhyNamesTheNearestWindowsIfNoneEndsAtTheTime(t *testing.T) {
 func TestWhyExplainsTheRequestedWindowWithHold(t *testing.T) {
 	const query = "SELECT INCREASE(v) INTO o FROM s TIMESTAMP BY t OVER deviceId GROUP BY deviceId, Tumbling(second, 10) HOLD Duration(minute, 1)"
 	g := newRig(t, Options{Source: "s", SinglePartition: true}, 0)
-	g.plans([]Definition{clockDefinition("p", query, partition.Rules5)}, nil)
+	g.plans([]Definition{clockDefinition("p", query)}, nil)
 	g.sendClocks(1, 4, "good")
 	nodes := g.core.pipes[0].nodes
 	w, _ := g.core.WhyOf("p", Subject{Place: nodes[len(nodes)-1].place}, "good", partitiontest.Base+27*windows.Second, 0)

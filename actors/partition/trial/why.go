@@ -278,7 +278,7 @@ func timelineOf(q *sql.Query, d *pipelines.Definition) *windows.Timeline {
 	policy := windows.Policy{
 		Late: d.Late, OutOfOrder: d.OutOfOrder, Early: d.Early,
 		OnLate: actionOf(d.OnLate), OnOutOfOrder: actionOf(d.OnOutOfOrder), OnEarly: actionOf(d.OnEarly),
-		Leads: windows.Leads{Limited: d.Rules.OrNewest() >= windows.Rules5, From: windows.Unset},
+		Leads: windows.Leads{Limited: true, From: windows.Unset},
 	}
 	if d.Repair > 0 {
 		policy.OnLate, policy.OnOutOfOrder = windows.SideOutput, windows.SideOutput

@@ -29,7 +29,12 @@ func (ed *Editor) ResumePipeline(ctx context.Context, name string, a device.Audi
 			return nil, err
 		}
 
+		if course.Current.Former.StandIn != "" {
+			return nil, fmt.Errorf("pipeline %q cannot resume: %s%.0w", name, course.Current.Suspension, pipelines.ErrDefinition)
+		}
+
 		course.Resumes++
+		course.Current.Suspension = "" // the owner accepts the new meaning
 		e, err := course.Entry(name)
 		return []settings.Entry{e, again}, err
 	})

@@ -55,19 +55,25 @@ func StartKilledHub(t *testing.T) *KilledHub {
 // StartKilledHubWith is StartKilledHub with further environment variables.
 func StartKilledHubWith(t *testing.T, env map[string]string) *KilledHub {
 	t.Helper()
-	return Shell{Env: env}.StartKilled(t, testbuild.Program(t), filepath.Join(t.TempDir(), "data"), killedHubArgs()...)
+	return Shell{Env: env}.StartKilled(t, testbuild.Program(t), filepath.Join(t.TempDir(), "data"), KilledHubArgs()...)
 }
 
 // StartKilledHubOf is StartKilledHub for another binary and a directory that may
 // hold a hub.
 func StartKilledHubOf(t *testing.T, exe, data string, flags ...string) *KilledHub {
 	t.Helper()
-	return Shell{}.StartKilled(t, exe, data, append(killedHubArgs(), flags...)...)
+	return Shell{}.StartKilled(t, exe, data, append(KilledHubArgs(), flags...)...)
 }
 
-func killedHubArgs() []string {
+// KilledHubArgs returns the command with which [StartKilledHubOf] starts a node, without its directory and listeners.
+func KilledHubArgs() []string {
 	// The records that a release has written must not expire, however old they are.
 	return []string{"serve", "--log.partitions", "2", "--commit.interval", "50ms", "--log.listen", "127.0.0.1:0", "--log.retention", "876000h"}
+}
+
+// LoopbackListeners returns the flags that give a node free ports on loopback.
+func LoopbackListeners() []string {
+	return []string{"--listeners.mqtts", "127.0.0.1:0", "--listeners.mqtt", "127.0.0.1:0", "--listeners.https", "127.0.0.1:0", "--listeners.admin", "127.0.0.1:0"}
 }
 
 // StartKilled starts a hub or a gateway that ends with the test.
@@ -93,8 +99,8 @@ func (h *KilledHub) Start() {
 	}
 	defer log.Close()
 	cmd := Shell{Env: h.env}.Command(h.Exe, h.args...)
-	cmd.Args = append(cmd.Args, "--data", h.Data, "--logging.level", "warn",
-		"--listeners.mqtts", "127.0.0.1:0", "--listeners.mqtt", "127.0.0.1:0", "--listeners.https", "127.0.0.1:0", "--listeners.admin", "127.0.0.1:0")
+	cmd.Args = append(cmd.Args, "--data", h.Data, "--logging.level", "warn")
+	cmd.Args = append(cmd.Args, LoopbackListeners()...)
 	cmd.Stdout, cmd.Stderr = log, log
 	if err := cmd.Start(); err != nil {
 		h.T.Fatal(err)

@@ -59,7 +59,7 @@ func summaryOf(r *pipelineapi.Repair) string {
 	hadNothing := r.State == pipelineapi.RepairDone && r.From.Equal(r.To)
 	switch {
 	case r.AcceptedRestore:
-		return "accepted the effects of the restore; the rows and the state of actors stay as they are"
+		return "accepted the effects of the restore or the upgrade; the rows and the state of actors stay as they are"
 	case r.Accept && r.Accepted > 0:
 		return "accepted " + plural.Count(r.Accepted, "range") + " of windows; their rows stay as they are"
 	case r.Accept && hadNothing:

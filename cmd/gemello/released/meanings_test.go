@@ -54,6 +54,19 @@ func TestMeaningsOfReleasesOpenWhole(t *testing.T) {
 	}
 }
 
+// The node is killed as soon as it announces a step, and then again at the next step that it announces.
+func TestMeaningsOpenWholeAfterAKillAtEachStepOfTheMigration(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
+	t.Parallel()
+
+	origin := meaningsOrigin{sixthRelease, dataDirectory}
+	data := origin.unpack(t)
+	killAtEachStep(t, data, origin.release)
+	origin.check(t, data)
+}
+
 // unpack returns a data directory on which no node of the present build has started yet.
 func (o meaningsOrigin) unpack(t *testing.T) (data string) {
 	t.Helper()

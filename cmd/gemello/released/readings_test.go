@@ -63,9 +63,7 @@ var releasedResults = map[string][]string{
 		"map[earliest:2019-03-08T08:00:03Z k:b latest:2019-03-08T08:00:03Z n:1 newest:idle]",
 	},
 	"volts": {"map[k:8 n:4]", "map[k:8.5 n:1]"},
-	// Every reading has an alarm, but the release read true as a missing column. The pipeline
-	// keeps that meaning.
-	"alarmed": {"map[alarms:0 k:d0 n:3]", "map[alarms:0 k:d1 n:2]"},
+	"alarmed": {"map[alarms:2 k:d1 n:2]", "map[alarms:3 k:d0 n:3]"},
 	"stepped": {"map[k:d0 n:3 total:768]", "map[k:d1 n:2 total:545]"},
 }
 

@@ -41,6 +41,8 @@ func TestDataOfReleasesOpensWhole(t *testing.T) {
 			if err := unpackDir(archive, data); err != nil {
 				t.Fatal(err)
 			}
+			killAtEachStep(t, data, release)
+
 			// Twice: what the first start has migrated is read by the second.
 			for _, first := range []bool{true, false} {
 				h := cmdtest.StartKilledHubOf(t, testbuild.Program(t), data, releasedFlags(release)...)

@@ -65,6 +65,8 @@ func concernsAll(code reasons.Code) bool {
 	switch code {
 	case reasons.QueryChanged, reasons.WindowsChanged, reasons.ReferenceChanged, reasons.RepairAdded, reasons.Recreated, reasons.CountedTwice:
 		return true // the pipeline has changed
+	case reasons.MeaningCorrected, reasons.ZoneChanged, reasons.OpenAtUpgrade:
+		return true // the hub was upgraded
 	case reasons.FormerTwins:
 		return true // the owner has replaced the twins of all devices
 	case reasons.LostFromLog, reasons.LostToExpiry, reasons.LostToSizeLimit, reasons.LostInGap, reasons.LostFile,

@@ -21,9 +21,14 @@ func (f *Follower) Describe(ctx context.Context, list []pipelineapi.Pipeline) {
 		for _, gap := range f.doubtsOf(new(f.o.Settings.Course(p.Name))) {
 			text := gap.Text + "; " + doubts.AcceptAdvice(p.Name)
 			p.Remarks = slices.Concat([]string{text}, p.Remarks)
+			code, message := doubts.RestoredRows, "a restore from a backup has put rows or the state of actors in doubt"
+			if gap.Upgrade {
+				code, message = doubts.OutdatedRows, "earlier rows may be wrong, because an upgrade has corrected the query or its time zone"
+			}
+
 			p.Problems = warning.Merge(p.Problems, warning.Problem{
-				Code: doubts.RestoredRows, Subject: remark.Subject(p.Name), Severity: warning.Major, Affected: 1, Details: []string{text},
-				Message: "a restore from a backup has put rows or the state of actors in doubt",
+				Code: code, Subject: remark.Subject(p.Name), Severity: warning.Major, Affected: 1, Details: []string{text},
+				Message: message,
 				Action:  "check them, and run '" + shellword.Gemello("pipeline", "repair").Operands(p.Name).With("--accept").String() + "'",
 			})
 			p.AwaitsAccept = true

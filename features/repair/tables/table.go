@@ -96,7 +96,7 @@ func (t *Table) set(entries doubts.Set) {
 
 // HasOtherEnds reports whether the rows with a cause may be those of other windows than the present query has.
 func HasOtherEnds(cause reasons.Code) bool {
-	return cause == reasons.WindowsChanged || cause == reasons.RepairAdded || cause == reasons.KeptEarlier
+	return slices.Contains([]reasons.Code{reasons.WindowsChanged, reasons.ZoneChanged, reasons.RepairAdded, reasons.KeptEarlier}, cause)
 }
 
 // WithSuccessors extends the entries for rows of other windows to the present windows that replace those rows.

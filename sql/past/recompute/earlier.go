@@ -29,7 +29,7 @@ const maxGrowth = 4
 
 // isEarlier reports whether the current query cannot have written a row of the pipeline.
 func (t *topic) isEarlier(label *rowid.Label) bool {
-	return !t.hasIdentity(label) || label.Shape != t.outputs[label.Branch].common.Shape
+	return !t.hasIdentity(label) || label.Shape != t.outputs[label.Branch].common.Shape || t.hasMoved(label)
 }
 
 // hasIdentity reports whether a label, which may be nil, identifies one row of a current branch.
@@ -47,6 +47,9 @@ func (out *output) hasWindowOf(label *rowid.Label) bool {
 func (out *output) successors(label *rowid.Label) windows.Span {
 	if out.hasWindowOf(label) {
 		return windows.Instant(label.End)
+	}
+	if end, moved := out.movedEnd(label); moved {
+		return windows.Instant(end)
 	}
 
 	last := out.grid.EndFrom(label.End)
@@ -80,7 +83,7 @@ func (r *repair) eachEarlier(t *topic, ends windows.Span, visit func(*history.Ro
 			unlabeled = history.Filter{}
 		}
 
-		if len(t.outputs) == 1 { // a summary usually saves reading the rows of all devices
+		if len(t.outputs) == 1 && !t.outputs[0].hasRevisedZone() { // a summary usually saves reading the rows of all devices
 			all, err := table.Summarize(r.ctx, r.o.Past.Reader, t.name, unlabeled, wholeMillis(read))
 			if err != nil {
 				return err
@@ -198,7 +201,7 @@ func (r *repair) survey(t *topic) error {
 			o.reason.Code = reasons.LooseRows
 		case r.withdraws():
 			found := r.obstacleTo(t, new(writtenRow(record, label)))
-			leavesOverlap := !t.succeeds(label, r.owned) && !r.piece.Careful // a careful request withdraws nothing
+			leavesOverlap := !t.succeeds(label, r.owned) && !r.spares(t, label) // a careful request withdraws nothing
 			if found == nil || leavesOverlap {                               // step 4 withdraws the row, or the next piece does
 				return nil
 			}
@@ -316,7 +319,7 @@ func (r *repair) obstacleTo(t *topic, earlier *row) *obstacle {
 	var indirect *obstacle
 	for _, out := range t.outputs {
 		ends := out.successors(&earlier.label)
-		if ends.Last() > r.ends.Last() && !r.piece.Careful { // waiting would not help a careful request
+		if ends.Last() > r.ends.Last() && !r.spares(t, &earlier.label) { // waiting would not help a careful request
 			return &obstacle{cause: causeOf(missingInput, reasons.OpenSuccessor)}
 		}
 
@@ -335,7 +338,7 @@ func (r *repair) obstacleTo(t *topic, earlier *row) *obstacle {
 		indirect = cmp.Or(indirect, out.obstacles.find(device, ends, func(o *obstacle) bool { return o.kind == earlierRow }))
 	}
 
-	if isLasting := indirect != nil && indirect.reason.Code != reasons.WithdrawsRow; r.piece.Careful && !isLasting {
+	if isLasting := indirect != nil && indirect.reason.Code != reasons.WithdrawsRow; r.spares(t, &earlier.label) && !isLasting {
 		return &obstacle{cause: causeOf(missingInput, reasons.WithdrawsRow)}
 	}
 	return indirect
@@ -395,7 +398,7 @@ func (r *repair) withdrawOrKeep(t *topic, earlier *row) error {
 		if leftToNextPiece || isCounted {
 			return nil
 		}
-		if !r.piece.Careful {
+		if !r.spares(t, label) {
 			found = &obstacle{cause: causeOf(earlierRow, reasons.OverlapAtEdge)}
 		}
 	}

@@ -13,10 +13,10 @@ import (
 	"github.com/gemello/gemello/windows"
 )
 
-// rowsUnder runs a query under a version of the rules, and returns its rows in sorted order. Each
+// rowsOfMembers runs a query, and returns its rows in sorted order. Each
 // of the members is the message of another device, d0, d1 and so on, a second after the last message.
 // The tag site of a device is its ID.
-func rowsUnder(t *testing.T, rules windows.Rules, partitions int32, query string, members ...string) string {
+func rowsOfMembers(t *testing.T, partitions int32, query string, members ...string) string {
 	t.Helper()
 	var input []Record
 	for i, m := range members {
@@ -26,7 +26,7 @@ func rowsUnder(t *testing.T, rules windows.Rules, partitions int32, query string
 		})
 	}
 	d := definition(query)
-	if d.Rules = rules; strings.Contains(query, "shifts") {
+	if strings.Contains(query, "shifts") {
 		d.References = pipeline.ReferencesOf(pipeline.Reference{Name: "shifts", Loaded: true, Rows: `{"k":"2026-03-01T08:00:00Z","n":1}` + "\n"})
 	}
 	r, err := Run(Options{
@@ -65,21 +65,19 @@ func TestMinAndMaxReturnOneOfTheirInputsInAnyOrder(t *testing.T) {
 		queries = append(queries, fmt.Sprintf(grouped, window))
 	}
 	for _, c := range []struct {
-		rules  windows.Rules
 		values [3]string
 		want   string
 	}{
-		{windows.Rules3, [3]string{`"000123"`, `"9"`, `"12E3"`}, `{"lo":9,"hi":12000}`},
-		{windows.Rules4, [3]string{`"000123"`, `"9"`, `"12E3"`}, `{"lo":"9","hi":"12E3"}`},
-		{windows.Rules4, [3]string{`"1.10"`, `1.1`, `"1.1"`}, `{"lo":1.1,"hi":1.1}`},
-		{windows.Rules4, [3]string{`"1.10"`, `"1.100"`, `"1.1"`}, `{"lo":"1.1","hi":"1.100"}`},
-		{windows.Rules4, [3]string{`"89440000000000000002"`, `"89440000000000000001"`, `"89440000000000000003"`}, `{"lo":"89440000000000000001","hi":"89440000000000000003"}`},
+		{[3]string{`"000123"`, `"9"`, `"12E3"`}, `{"lo":"9","hi":"12E3"}`},
+		{[3]string{`"1.10"`, `1.1`, `"1.1"`}, `{"lo":1.1,"hi":1.1}`},
+		{[3]string{`"1.10"`, `"1.100"`, `"1.1"`}, `{"lo":"1.1","hi":"1.100"}`},
+		{[3]string{`"89440000000000000002"`, `"89440000000000000001"`, `"89440000000000000003"`}, `{"lo":"89440000000000000001","hi":"89440000000000000003"}`},
 	} {
 		for _, query := range queries {
 			for first := range int32(3) {
 				x := func(i int32) string { return `"x":` + c.values[(first+i)%3] }
-				if got := rowsUnder(t, c.rules, first+1, query, x(0), x(1), x(2)); got != c.want {
-					t.Errorf("%s under version %d, starting with %s: %s, want %s", query, c.rules, x(0), got, c.want)
+				if got := rowsOfMembers(t, first+1, query, x(0), x(1), x(2)); got != c.want {
+					t.Errorf("%s, starting with %s: %s, want %s", query, x(0), got, c.want)
 				}
 			}
 		}
@@ -98,19 +96,17 @@ func TestTwoSpellingsOfATimeMatchInAJoin(t *testing.T) {
 		input = append(input, fmt.Sprintf(`"n":1,"k":%q`, k))
 	}
 	for _, c := range []struct {
-		rules    windows.Rules
 		on, want string
 	}{
-		{windows.Rules3, "a.k = b.k", one},
-		{windows.Rules4, "a.k = b.k", all},
-		{windows.Rules4, "a.n = b.n AND b.k = a.k", all},
-		{windows.Rules4, "CAST(a.k AS datetime) = b.k", all},
-		{windows.Rules4, "CAST(a.k AS nvarchar(max)) = b.k", one},
+		{"a.k = b.k", all},
+		{"a.n = b.n AND b.k = a.k", all},
+		{"CAST(a.k AS datetime) = b.k", all},
+		{"CAST(a.k AS nvarchar(max)) = b.k", one},
 	} {
 		for _, query := range []string{streams + c.on, table + c.on} {
 			for _, partitions := range []int32{1, 5} {
-				if got := rowsUnder(t, c.rules, partitions, query, input...); got != c.want {
-					t.Errorf("%s under version %d on %d partitions: %s, want %s", query, c.rules, partitions, got, c.want)
+				if got := rowsOfMembers(t, partitions, query, input...); got != c.want {
+					t.Errorf("%s on %d partitions: %s, want %s", query, partitions, got, c.want)
 				}
 			}
 		}
@@ -134,23 +130,19 @@ func TestTheTwinPassesThroughAStarAndAnOperator(t *testing.T) {
 		"s AS (SELECT nested.*" + from + ")",
 	} {
 		query := "WITH " + steps + " SELECT $twin.tags.site FROM s WHERE v = 5"
-		for rules, want := range map[windows.Rules]string{windows.Rules3: `{"site":null}`, windows.Rules4: `{"site":"d1"}`} {
-			if got := rowsUnder(t, rules, 2, query, `"v":1`, `"v":5,"nested":{"v":5}`); got != want {
-				t.Errorf("%s under version %d: %s, want %s", query, rules, got, want)
-			}
+		if got := rowsOfMembers(t, 2, query, `"v":1`, `"v":5,"nested":{"v":5}`); got != `{"site":"d1"}` {
+			t.Errorf("%s: %s", query, got)
 		}
 	}
-	got := rowsUnder(t, 0, 1, "WITH s AS (SELECT *, "+lag+" AS w"+from+") SELECT * FROM s WHERE $twin.tags.site = 'd1'", `"v":1`, `"v":5`)
+	got := rowsOfMembers(t, 1, "WITH s AS (SELECT *, "+lag+" AS w"+from+") SELECT * FROM s WHERE $twin.tags.site = 'd1'", `"v":1`, `"v":5`)
 	if !strings.HasSuffix(got, `"w":1}`) || strings.Contains(got, "site") {
 		t.Errorf("* gives the row %s, want one without the twin", got)
 	}
 }
 
-func TestAQueryUnderTheFirstRulesSeesNoEnrichments(t *testing.T) {
+func TestAQuerySeesEnrichments(t *testing.T) {
 	const query = "SELECT GetMetadataPropertyValue(devices, '[User].[plant]') AS plant FROM devices"
-	for rules, want := range map[windows.Rules]string{windows.Rules1: `{"plant":null}`, windows.Rules3: `{"plant":"north"}`} {
-		if got := rowsUnder(t, rules, 1, query, `"v":1`); got != want {
-			t.Errorf("version %d: %s, want %s", rules, got, want)
-		}
+	if got := rowsOfMembers(t, 1, query, `"v":1`); got != `{"plant":"north"}` {
+		t.Errorf("the rows are %s", got)
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/gemello/gemello/cluster/peers"
 )
 
-func TestRulesWaitForEveryNodeThatMayRunAnEarlierBuild(t *testing.T) {
+func TestAnUpgradeWaitsForEveryNodeThatMayRunAnEarlierBuild(t *testing.T) {
 	a := peers.Member{Process: "a-02", Node: "a", Formats: peers.ReleasedFormats, Level: LevelChanges}
 	b := peers.Member{Process: "node-b-02", Node: "node-b", Formats: peers.ReleasedFormats, Level: LevelChanges}
 	old := peers.Member{Process: "node-b-01", Node: "node-b", Formats: peers.ReleasedFormats, Level: LevelChanges - 1}
