@@ -60,7 +60,6 @@ type Pipeline struct {
 	CatchUp    *PipelineCatchUp    `json:"catchUp,omitempty"`    // while the state is catching-up
 	Switch     *PipelineSwitch     `json:"switch,omitempty"`     // of the newest edit
 	Backfilled bool                `json:"backfilled,omitempty"` // it was started in the past
-	NewerRules []string            `json:"-"`                    // always empty
 	// Skipped is the sum over the partitions.
 	Skipped int64 `json:"skipped,omitempty"`
 	// SnapshotBytes is the size of the copies of its state in the log.

@@ -3,7 +3,6 @@ package alarms
 import (
 	"context"
 
-	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/backup"
 	"github.com/gemello/gemello/actors/lead"
 	"github.com/gemello/gemello/actors/settings"
@@ -65,7 +64,7 @@ func Feature(exports *Exports, needs Needs, adapt func(*engine.Options)) hub.Fea
 // topics declares the topic of the alarms' state, which the claim of the topic of alarm events covers.
 func topics(hubName string) []backup.OwnedTopic {
 	return []backup.OwnedTopic{{
-		TopicSpec: eventlog.AlarmStateTopic(hubName), Owner: "the alarms", Level: actors.LevelAlarms, Backup: backupfile.KindAlarm,
+		TopicSpec: eventlog.AlarmStateTopic(hubName), Owner: "the alarms", Backup: backupfile.KindAlarm,
 		// The records whose keys begin with a capital letter have offsets, which mean nothing in another log.
 		Omit: func(key string) bool { return key != "" && key[0] >= 'A' && key[0] <= 'Z' },
 		Erase: func(key string, value []byte, erased backup.Erasures) ([]byte, error) {

@@ -27,8 +27,6 @@ type Env struct {
 	Shuffles []eventlog.TopicSpec // each is made when the first pipeline needs it
 	Twins    *twinfeed.Keeper
 	Schemas  *schemastore.Registries
-	// SchemasReady returns an error while a node of the hub cannot read Avro or use a schema registry.
-	SchemasReady func(what string) error
 	// Enrichments returns the message enrichments of the built-in endpoint in the node's routing.
 	Enrichments func() []twinhistory.Enrichment
 	// CurrentTwin reads the twin of a device or module.

@@ -32,6 +32,3 @@ func (in *Intake) Freshness() query.Freshness {
 	_, stamp := in.o.Now() // values have the log's time
 	return query.Freshness{Now: stamp, Types: in.o.Types().Limits, Conditions: true}
 }
-
-// Upgraded implements [registry.Judge].
-func (in *Intake) Upgraded() bool { return true }
