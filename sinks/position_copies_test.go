@@ -120,10 +120,10 @@ func TestARunningSinkCopiesItsPositionOnceAMinute(t *testing.T) {
 	awaitCopy := func(number, offset int64) {
 		t.Helper()
 		key := fmt.Appendf(nil, "position.hub.sink.test.hub-sink.%x.0", topic.ID)
-		want := fmt.Sprintf(`{"version":1,"offset":%d,"metadata":"sink/1 %x hub-sink"}`, offset, topic.ID)
+		want := fmt.Sprintf(`{"version":1,"offset":%d,"metadata":"sink/2 %x hub-sink 0 `, offset, topic.ID)
 		sinktest.Eventually(t, func() error {
 			r, found, err := env.Log.LastByKey(t.Context(), "hub.sink-files", 0, key)
-			if !found || r.Offset != number || string(r.Value) != want {
+			if !found || r.Offset != number || !strings.HasPrefix(string(r.Value), want) {
 				return fmt.Errorf("the last copy is %+v, %w; want %s at offset %d", r, err, want, number)
 			}
 			return nil

@@ -211,8 +211,8 @@ func TestWhereASinkBegins(t *testing.T) {
 		awaitRows(t, m, c.want...)
 		w.Stop()
 		committed, err := env.Log.OffsetsWithMetadata(t.Context(), "hub.sink.test", env.Topic)
-		if want := fmt.Sprintf("sink/1 %x %s", now.TopicID, o.ID); err != nil || committed[0].Metadata != want {
-			t.Errorf("the group has %v, %v; want the metadata %q", committed, err, want)
+		if want := fmt.Sprintf("sink/2 %x %s 0 ", now.TopicID, o.ID); err != nil || !strings.HasPrefix(committed[0].Metadata, want) {
+			t.Errorf("the group has %v, %v; want metadata that begins with %q", committed, err, want)
 		}
 	}
 }

@@ -22,6 +22,12 @@ func TestASuccessorIsWhoTakesOverWhenTheOwnerDies(t *testing.T) {
 			if got := s.table.Successor(0); got != want {
 				t.Errorf("%v: %s expects %s, %s expects %s", zones, list[0].Node, want, list[i].Node, got)
 			}
+
+			other, _ := tell(t, 3-i, 3)
+			other.table.SetMembers(list, 0)
+			other.until(time.Second, list[0].Process)
+			s.table.Reported(other.table.Report(nil), s.now) // says whether the other survivor is next
+
 			s.table.SetMembers(list[1:], s.now)
 			if took := s.until(4*time.Second, "") == "takes at 3s"; took != (list[i].Process == want) {
 				t.Errorf("%v: %s takes the partition: %v, but the successor is %s", zones, list[i].Node, took, want)
@@ -36,7 +42,7 @@ func TestASuccessorIsWhoTakesOverWhenTheOwnerDies(t *testing.T) {
 }
 
 func TestMovesAreForetold(t *testing.T) {
-	s, list := tell(t, 0, 2)
+	s, list := tellOfMove(t)
 	moves := func(cold bool) Move {
 		t.Helper()
 		m := s.table.Moves(s.now, func(int32) bool { return !cold })

@@ -34,6 +34,15 @@ func tell(t *testing.T, self int, members int) (*story, []Member) {
 	return s, list
 }
 
+// tellOfMove returns a story of the first of two members. The second has no claim, so the partition does not
+// belong to it even while it is the owner.
+func tellOfMove(t *testing.T) (*story, []Member) {
+	s, list := tell(t, 0, 2)
+	list[1].Weight = 0
+	s.table.SetMembers(list, 0)
+	return s, list
+}
+
 // until lets the time pass in small steps; the log answers, and the owner commits if it is
 // named. It returns the first steps and when they came.
 func (s *story) until(end time.Duration, owner string) string {
@@ -107,21 +116,21 @@ func TestNobodyFollowsAnOwnerWhileTheLogIsSilent(t *testing.T) {
 func TestANodeGoesOnWithWhatItsEarlierProcessHad(t *testing.T) {
 	s, list := tell(t, 1, 2)
 	s.table.Committed(0, Commit{Process: list[1].Node + "-0", Node: list[1].Node, Offset: 7}, 0)
-	s.want(s.until(time.Minute, ""), "takes at 5s")
+	s.want(s.until(time.Minute, ""), "takes at 0s") // although it is the second in rank
 	s, list = tell(t, 0, 2)
 	s.table.Committed(0, Commit{Process: list[0].Node + "-0", Node: list[0].Node, Offset: 7}, 0)
 	s.want(s.until(time.Minute, ""), "takes at 0s")
 }
 
 func TestAPartitionMovesToWhereItBelongs(t *testing.T) {
-	s, list := tell(t, 0, 2)
+	s, list := tellOfMove(t)
 	s.want(s.until(time.Minute, list[1].Process), "asks "+list[1].Process+" at 30s")
 	s.now += 100 * time.Millisecond
 	s.want(s.until(time.Minute, list[1].Process), "asks "+list[1].Process+" at 35s")
 	s.table.Committed(0, Commit{Process: list[1].Process, Offset: 1 << 40, Released: true}, s.now)
 	s.want(s.until(time.Minute, ""), "takes at 35s")
 
-	s, list = tell(t, 0, 2)
+	s, list = tellOfMove(t)
 	s.cold = true
 	s.want(s.until(time.Minute, list[1].Process), "waits")
 	list[1].Leaving = true
@@ -142,7 +151,7 @@ func TestAPartitionMovesToWhereItBelongs(t *testing.T) {
 }
 
 func TestWhatWasLostByStandingStillIsNotAskedForSoon(t *testing.T) {
-	s, list := tell(t, 0, 2)
+	s, list := tellOfMove(t)
 	s.want(s.until(0, ""), "takes at 0s")
 	s.table.Committed(0, Commit{Process: list[0].Process, Node: list[0].Node, Offset: 1}, s.now)
 	if moved, lost := s.table.Committed(0, Commit{Process: list[1].Process, Node: list[1].Node, Offset: 2}, s.now); !moved || !lost {
@@ -217,7 +226,7 @@ func TestNoCopyIsBegunWhileThePartitionsOfALostNodeAreTaken(t *testing.T) {
 }
 
 func TestOfTwoThatTakeAPartitionOneGivesWay(t *testing.T) {
-	s, list := tell(t, 0, 2)
+	s, list := tellOfMove(t)
 	s.want(s.until(0, ""), "takes at 0s")
 	if _, lost := s.table.Committed(0, Commit{Process: list[1].Process, Node: list[1].Node, Offset: 2}, s.now); !lost || s.table.Taken(0) {
 		t.Errorf("lost %v, taken %v", lost, s.table.Taken(0))

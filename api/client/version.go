@@ -28,7 +28,8 @@ var ErrTooOld = errors.New("the node runs a release before 0.7")
 // A request that changes something waits for the check. Any other request goes first, because its response
 // usually announces the level, and then saves the check its round trip.
 func (c *Client) doChecked(req *http.Request) (*http.Response, error) {
-	onlyReads := c.opts.ReadOnly || req.Method == http.MethodGet
+	isDryRun := req.URL.Query().Has("dryRun") // a node that is too old would make the change
+	onlyReads := req.Method == http.MethodGet || (c.opts.ReadOnly && !isDryRun)
 	if !onlyReads {
 		if err := c.askVersion(req.Context()); err != nil {
 			return nil, err

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"strings"
 	"testing"
 )
@@ -36,18 +37,23 @@ func TestTheVersionIsCheckedOnceAndBeforeAnyChange(t *testing.T) {
 	for name, c := range map[string]struct {
 		node     release
 		readOnly bool
+		query    url.Values
 		methods  string
 		want     string
 		tooOld   bool
 	}{
-		"a read of this release":      {node: release{level: "8"}, methods: "GET PUT", want: "GET PUT"},
-		"a query of this release":     {node: release{level: "8"}, readOnly: true, methods: "POST", want: "POST"},
-		"changes of this release":     {node: release{level: "8"}, methods: "PUT PUT", want: "check PUT PUT"},
-		"a later release":             {node: release{level: "12"}, methods: "GET", want: "GET"},
-		"a read of 0.7":               {methods: "GET GET PUT", want: "GET check GET PUT"},
-		"changes of 0.7":              {methods: "PUT PUT", want: "check PUT PUT"},
-		"a read of 0.6":               {node: release{status: http.StatusNotFound}, methods: "GET", want: "GET check", tooOld: true},
-		"a change of 0.6":             {node: release{status: http.StatusNotFound}, methods: "PUT", want: "check", tooOld: true},
+		"a read of this release":  {node: release{level: "8"}, methods: "GET PUT", want: "GET PUT"},
+		"a query of this release": {node: release{level: "8"}, readOnly: true, methods: "POST", want: "POST"},
+		"changes of this release": {node: release{level: "8"}, methods: "PUT PUT", want: "check PUT PUT"},
+		"a later release":         {node: release{level: "12"}, methods: "GET", want: "GET"},
+		"a read of 0.7":           {methods: "GET GET PUT", want: "GET check GET PUT"},
+		"changes of 0.7":          {methods: "PUT PUT", want: "check PUT PUT"},
+		"a read of 0.6":           {node: release{status: http.StatusNotFound}, methods: "GET", want: "GET check", tooOld: true},
+		"a change of 0.6":         {node: release{status: http.StatusNotFound}, methods: "PUT", want: "check", tooOld: true},
+		"a dry run of 0.6": {
+			node: release{status: http.StatusNotFound}, readOnly: true, query: url.Values{"dryRun": {"true"}},
+			methods: "PUT", want: "check", tooOld: true,
+		},
 		"a level that is too low":     {node: release{level: "6"}, methods: "PUT", want: "check", tooOld: true},
 		"a node that does not answer": {node: release{status: http.StatusServiceUnavailable}, methods: "PUT", want: "check"},
 	} {
@@ -61,7 +67,7 @@ func TestTheVersionIsCheckedOnceAndBeforeAnyChange(t *testing.T) {
 			defer client.Close()
 
 			for method := range strings.FieldsSeq(c.methods) {
-				err = client.Call(t.Context(), method, "/devices/d", nil, nil, nil, nil)
+				err = client.Call(t.Context(), method, "/devices/d", c.query, nil, nil, nil)
 			}
 
 			fails := c.tooOld || c.node.status != 0

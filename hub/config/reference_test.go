@@ -18,12 +18,11 @@ const referencePage = "../../docs/reference/configuration.md"
 // withoutUsage describes the fields of a pipeline or sink that have no usage tag, because the tag would
 // make them flags of the apply command.
 var withoutUsage = map[string]string{
-	"pipelines[].name":      "name of the pipeline: 1 to 64 letters, digits, hyphens, underscores or dots",
-	"sinks[].name":          "name of the sink: 1 to 64 letters, digits, hyphens, underscores or dots",
-	"alarms[].name":         "name of the alarm rule: 1 to 64 letters, digits, hyphens, underscores or dots",
-	"pipelines[].query":     "SQL query, of the form 'SELECT … INTO … FROM …'; query_file can name a file with the query instead",
-	"pipelines[].grace":     "how long closed windows still take late records, like GRACE in the query",
-	"pipelines[].sql_rules": "older version of the SQL rules that an exported pipeline keeps; 0 lets the hub choose",
+	"pipelines[].name":  "name of the pipeline: 1 to 64 letters, digits, hyphens, underscores or dots",
+	"sinks[].name":      "name of the sink: 1 to 64 letters, digits, hyphens, underscores or dots",
+	"alarms[].name":     "name of the alarm rule: 1 to 64 letters, digits, hyphens, underscores or dots",
+	"pipelines[].query": "SQL query, of the form 'SELECT … INTO … FROM …'; query_file can name a file with the query instead",
+	"pipelines[].grace": "how long closed windows still take late records, like GRACE in the query",
 }
 
 func TestReferencePageOfConfiguration(t *testing.T) {

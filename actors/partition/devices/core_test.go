@@ -341,7 +341,8 @@ func TestChangelogHasOneRecordADevice(t *testing.T) {
 	f.apply(device.KindIdentity, "d2", change(t, "d2", "", 0))
 	f.apply(device.KindDelete, "d2", "")
 	got := slices.DeleteFunc(f.commit(), func(row string) bool { return strings.HasPrefix(row, `events "`) })
-	if len(got) != 4 || !strings.Contains(got[1], `"n":4`) || got[2] != `state "d2" deleted` || got[3] != `twins "d2" deleted` {
+	activityIsDeleted := len(got) == 5 && got[0] == `state "/Ld2" deleted`
+	if !activityIsDeleted || !strings.Contains(got[2], `"n":4`) || got[3] != `state "d2" deleted` || got[4] != `twins "d2" deleted` {
 		t.Errorf("changelog %q", got)
 	}
 	if len(f.commit()) != 0 {

@@ -21,9 +21,11 @@ func positionAdmin(t *testing.T) (url string, after *[]string) {
 	after = &[]string{}
 	n := 0
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if cmdtest.AnswerVersion(w, r) {
+			return
+		}
 		*after = append(*after, r.Header.Get("x-gemello-after"))
 		n++
-		cmdtest.AnnounceLevel(w)
 		w.Header().Set("x-gemello-log-position", fmt.Sprintf("0:%d,1:%d", 10+n, 20-n))
 		switch {
 		case strings.HasSuffix(r.URL.Path, "/methods"):

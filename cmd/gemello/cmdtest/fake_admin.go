@@ -30,8 +30,12 @@ type FakeAdmin struct {
 	Headers []http.Header
 }
 
-// AnnounceLevel makes the response of a test's server pass a command's check of the version.
-func AnnounceLevel(w http.ResponseWriter) { w.Header().Set(client.HeaderLevel, "8") }
+// AnswerVersion makes a test's server pass a command's check of the version. It reports whether the request
+// is that check, and needs no further answer.
+func AnswerVersion(w http.ResponseWriter, r *http.Request) bool {
+	w.Header().Set(client.HeaderLevel, "8")
+	return strings.HasSuffix(r.URL.Path, "/version/dismissal")
+}
 
 func NewFakeAdmin(t *testing.T) *FakeAdmin {
 	t.Helper()
@@ -110,9 +114,7 @@ func NewFakeAdmin(t *testing.T) *FakeAdmin {
 			refuse(w, 401, "Unauthorized", "wrong token")
 			return
 		}
-		AnnounceLevel(w)
-		if strings.HasSuffix(r.URL.Path, "/version/dismissal") { // the check of the version is no call of the command
-			w.WriteHeader(http.StatusMethodNotAllowed)
+		if AnswerVersion(w, r) {
 			return
 		}
 

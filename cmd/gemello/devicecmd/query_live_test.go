@@ -85,7 +85,9 @@ type liveLine struct {
 func TestQueryLiveResumesWhereItWasAndEndsWithTheReason(t *testing.T) {
 	var ids []string
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		cmdtest.AnnounceLevel(w)
+		if cmdtest.AnswerVersion(w, r) {
+			return
+		}
 		ids = append(ids, r.Header.Get("Last-Event-ID"))
 		if r.Header.Get("Accept") != "text/event-stream" {
 			t.Errorf("Accept is %q", r.Header.Get("Accept"))

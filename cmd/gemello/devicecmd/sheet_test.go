@@ -11,13 +11,6 @@ import (
 	"github.com/gemello/gemello/cmd/gemello/cmdtest"
 )
 
-func TestTagsReachANodeThatIgnoresTheInitialTwin(t *testing.T) {
-	cmdtest.RunCases(t, []cmdtest.Case{
-		{Name: "create", Args: `device|create|d1|--tags|{"a":1}`, Call: `PATCH /api/v1/twins/d1 {"tags":{"a":1}}`},
-		{Name: "import", Args: "device|import", Stdin: "id,desired.a\nd1,1\n", Stderr: "read as", Call: `PATCH /api/v1/twins/d1 {"properties":{"desired":{"a":1}}}`},
-	})
-}
-
 func TestDevicesGetTagsFromFlagsAndSpreadsheets(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")

@@ -40,7 +40,9 @@ func TestTailEndsWithItsContext(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 	defer cancel()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		cmdtest.AnnounceLevel(w)
+		if cmdtest.AnswerVersion(w, r) {
+			return
+		}
 		fmt.Fprintln(w, "{}")
 		w.(http.Flusher).Flush()
 		cancel()
@@ -79,7 +81,9 @@ func TestTailWarnsOnlyAboutFieldsThatNoDeviceHasSent(t *testing.T) {
 		"/api/v1/topics/devices/fields":        `{"records":1,"fields":[{"path":["temperature"]}]}`,
 	}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		cmdtest.AnnounceLevel(w)
+		if cmdtest.AnswerVersion(w, r) {
+			return
+		}
 		fmt.Fprint(w, answers[r.URL.Path])
 	}))
 	defer server.Close()
