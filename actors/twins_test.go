@@ -286,7 +286,6 @@ func TestAStandbyCopyHasTheTwinsOfItsOwner(t *testing.T) {
 	for i := range 8 {
 		s.Put(a, fmt.Sprint("d", i))
 	}
-	h.eventually("the upgrade switch", func() bool { return b.RequireUpgrade("", "") == nil })
 	h.applyAndAwait("sites", bySite)
 	moveAll("first")
 	h.eventually("warm copies", func() bool { return warmCopies(a)+warmCopies(b) == 4 })

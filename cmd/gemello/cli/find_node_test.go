@@ -26,7 +26,7 @@ var changingCommands = []string{
 	"enrollment-group create", "enrollment-group delete", "enrollment-group import", "enrollment-group update",
 	"linked-hub add", "linked-hub delete", "linked-hub update", "provisioning set", "registration delete",
 	"ipfilter set", "job cancel", "job create-message", "job create-method", "job create-twin", "method invoke", "node drain", "node forget",
-	"pipeline apply", "pipeline delete", "pipeline repair", "pipeline resume", "pipeline upgrade", "pipeline reference set", "policy create", "policy delete", "policy rotate", "policy update",
+	"pipeline apply", "pipeline delete", "pipeline repair", "pipeline resume", "pipeline reference set", "policy create", "policy delete", "policy rotate", "policy update",
 	"route apply", "route delete", "route fallback", "route system-events", "route twin-activity", "simulate",
 	"sink apply", "sink delete", "sink pause", "sink resume", "sink retry", "sink test", "topic create", "topic delete", "topic set", "twin patch",
 	"mqtt copy", "mqtt logins delete", "mqtt logins import", "mqtt logins set", "mqtt sensors preset",
