@@ -239,7 +239,8 @@ func TestSequenceNumbersContinueOnAnotherNode(t *testing.T) {
 	}
 
 	dir := t.TempDir()
-	s.Start("a", dir)
+	h.node = s.Start("a", dir)
+	h.showSystemEvents(true)
 	s.Start("b", t.TempDir())
 	create("b")
 
