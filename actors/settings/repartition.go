@@ -22,6 +22,8 @@ func CheckRepartition(key string) error {
 		// These name no partition and no offset.
 	case KeyReplaced:
 		// The value is an empty text.
+	case "migration":
+		// The value says how many steps are done.
 	case "dismissed":
 		// A dismissal has only counts and the IDs of devices.
 	case "topic-managed":

@@ -83,7 +83,7 @@ func OfTheLog(key string) bool {
 
 	hasPrefix := func(prefix string) bool { return strings.HasPrefix(key, prefix) }
 	isPosition := isPipelineStart(key) || isPipelineCourse(key) || hasPrefix(sourceShift)
-	isUpgrade := slices.Contains(gateKeys(), key)
+	isUpgrade := hasPrefix("level-ready/") || slices.Contains(gateKeys(), key)
 	isOfNodes := isPassing(key) || hasPrefix(configuredPrefix)
 	return isPosition || isUpgrade || isOfNodes || IsTopicClaim(key)
 }
