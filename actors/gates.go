@@ -16,9 +16,6 @@ const (
 	// A node of 0.7 has the level 18.
 	LevelChanges = 19
 
-	// LevelAlarms is the level of a gate that no longer exists.
-	LevelAlarms = 9
-
 	buildLevel = LevelChanges
 )
 

@@ -19,8 +19,6 @@ type OwnedTopic struct {
 	eventlog.TopicSpec
 	// Owner names the feature in errors, such as "the MQTT broker".
 	Owner string
-	// Level has no effect.
-	Level int
 	// Backup is backupfile.KindTopic if backups have the newest value of each key, and 0 if they leave the topic
 	// out. Such a topic must be compacted and have one partition. Any other kind belongs to a single topic.
 	Backup backupfile.Kind
