@@ -1,6 +1,8 @@
 package pipelines
 
 import (
+	"errors"
+
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/timezone"
@@ -92,6 +94,34 @@ func (p *pipeline) adopt(want *Clock) error {
 		return err
 	}
 	return p.fire(nil)
+}
+
+// cannotAdopt reports whether the error of a load says that the release's state does not fit the present plan. The
+// pipeline then does without that state, because waiting would stop the other pipelines of its core for ever.
+func (p *pipeline) cannotAdopt(err error) bool { return errors.Is(err, windows.ErrState) && p.mayDiffer() }
+
+// loadOrRecover is load for a core that continues from its store.
+func (p *pipeline) loadOrRecover(at *Clock) error {
+	err := p.load()
+	if !p.cannotAdopt(err) {
+		return err
+	}
+
+	p.core.rebuilt = true
+	return p.recoverWithoutStore(at)
+}
+
+// recoverWithoutStore computes the state again from the input that is left, after an attempt to load it.
+func (p *pipeline) recoverWithoutStore(at *Clock) error {
+	if err := p.discardState(); err != nil {
+		return err
+	}
+	return p.recover(at, notStored)
+}
+
+func (p *pipeline) discardState() error {
+	p.fresh = true
+	return p.restart()
 }
 
 // endLimits lets the stages follow the watermark again, when a replay has ended.

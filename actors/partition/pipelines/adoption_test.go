@@ -174,3 +174,27 @@ func TestASuspendedRunKeepsItsPlaceWithoutAReplay(t *testing.T) {
 		t.Errorf("the run has the entry %+v and the rows %q", at, g.rows)
 	}
 }
+
+func TestStateThatDoesNotFitThePresentPlanIsComputedAgain(t *testing.T) {
+	t.Parallel()
+	base := partitiontest.Base
+	g := newRig(t, Options{Source: "s", SinglePartition: true}, 0)
+	g.compile = func(d *Definition, single bool) ([]*sql.Query, error) {
+		queries, err := Compile(d, single)
+		queries[0].Aggregates[0].Kind = windows.Max
+		return queries, err
+	}
+	g.fresh(0)
+	g.plans([]Definition{{Name: "p", Early: windows.Hour, Query: "SELECT SUM(v) AS n INTO o FROM s TIMESTAMP BY t GROUP BY TumblingWindow(minute, 1)"}}, nil)
+	g.sendAt(base+windows.Second, `,"v":1`)
+	g.sendAt(base+2*windows.Second, `,"v":2`)
+	g.flush()
+
+	g.upgrade(kept)
+	g.crash(kept)
+	g.tick(base + windows.Day)
+	g.commit()
+	if got := g.values("n"); !slices.Equal(got, []string{"3"}) {
+		t.Errorf("the rows are %q", g.rows)
+	}
+}

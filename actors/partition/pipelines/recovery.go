@@ -56,6 +56,9 @@ func (p *pipeline) recover(at *Clock, stored int64) (err error) {
 		from, err = at.Rewind, p.rebuild(at)
 	case from == stored:
 		err = p.load()
+		if p.cannotAdopt(err) {
+			return p.recoverWithoutStore(at)
+		}
 	default:
 		var ok bool
 		ok, err = p.loadSnapshot()

@@ -122,7 +122,7 @@ func (c *Core) Resume(defs []Definition, version uint64, checkpoint, saved []Clo
 			return p.recover(at, notStored)
 		case has(at):
 			p.begin = flushed
-			return p.load()
+			return p.loadOrRecover(at)
 		}
 		return nil
 	})

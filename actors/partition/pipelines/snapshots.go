@@ -117,6 +117,9 @@ func (p *pipeline) loadSnapshot() (ok bool, err error) {
 		s.imported = true
 		err = p.load()
 	}
+	if ok && p.cannotAdopt(err) {
+		ok, err = false, p.discardState()
+	}
 	if !ok && err == nil {
 		s.current, s.damaged = Snapshot{}, s.current.ID
 	}
