@@ -20,7 +20,6 @@ func (t *term) recover(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	// The gate comes first: a node that it has waited for must be among the nodes that are asked.
 	r.MayLose = t.group.Snapshots.ready()
 	if err := t.awaitRescue(ctx, r); err != nil {
 		return err

@@ -3,8 +3,6 @@ package streams
 import (
 	"context"
 	"encoding/hex"
-	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -82,9 +80,6 @@ func (c *pipelinesCore) Apply(r *partition.Record) error {
 	}
 	if c.delay != nil {
 		c.delay()
-	}
-	if len(c.skipped.suspended) > 0 {
-		c.countSkipped(r)
 	}
 	if c.chain.feed != nil {
 		if err := c.beforeRow(r); err != nil {
@@ -360,9 +355,6 @@ func (rn *Runner) restorePipelines(ctx context.Context, s *source, p, partitions
 		c.delay = func() { pause.For(ctx, d) }
 	}
 	from, err := c.restore(ctx, r)
-	if errors.Is(err, pipelines.ErrInputGone) && !r.Copying {
-		err = fmt.Errorf("%w; start the node that has the state, or finish the upgrade of all nodes, after which the pipeline continues with incomplete rows", err)
-	}
 	if err != nil {
 		c.Close()
 		return nil, 0, err

@@ -98,7 +98,7 @@ func (c *pipelinesCore) direct(plan *sourcePlan) {
 			duties[pipelines.RunOf(d)] = &duty
 		}
 	}
-	c.Direct(duties, true)
+	c.Direct(duties)
 	c.directed = plan
 }
 

@@ -2,9 +2,9 @@ package streams
 
 import (
 	"fmt"
+	"maps"
 	"strings"
 
-	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/internal/plural"
 	"github.com/gemello/gemello/persistence/offsetgap"
@@ -16,8 +16,7 @@ import (
 // Skipped counts the records of one partition that a pipeline did not read: retention deleted them
 // while it was behind.
 type Skipped struct {
-	Total   int64 // since the pipeline was created
-	Current int64 // of those, in the suspension that still lasts
+	Total int64 // since the pipeline was created
 }
 
 // skipTally counts the skipped records of the pipelines of one core.
@@ -27,10 +26,10 @@ type Skipped struct {
 //
 // The counts are a prefix of the reason of a pipeline's first entry in the checkpoint.
 type skipTally struct {
-	suspended map[string]bool
-	byName    map[string]Skipped
+	byName map[string]Skipped
 }
 
+// skippedPrefix has the total, and a number that only earlier releases have used.
 const skippedPrefix = "skipped %d %d;"
 
 // splitReason separates the counts from the reason of a checkpoint's entry.
@@ -40,7 +39,7 @@ func splitReason(reason string) (Skipped, string) {
 	if !found || !strings.HasPrefix(prefix, "skipped ") {
 		return s, reason
 	}
-	if _, err := fmt.Sscanf(prefix+";", skippedPrefix, &s.Total, &s.Current); err != nil {
+	if _, err := fmt.Sscanf(prefix+";", skippedPrefix, &s.Total, new(int64)); err != nil {
 		return Skipped{}, reason
 	}
 	return s, rest
@@ -51,18 +50,14 @@ func (t *skipTally) lose(name string, offsets int64) {
 	if t.byName == nil {
 		t.byName = map[string]Skipped{}
 	}
-	s := t.byName[name]
-	t.byName[name] = Skipped{s.Total + offsets, s.Current}
+	t.byName[name] = Skipped{t.byName[name].Total + offsets}
 }
 
-// load takes the counts and the suspended pipelines from a checkpoint.
+// load takes the counts from a checkpoint.
 func (t *skipTally) load(cp *recovery.Checkpoint) {
-	*t = skipTally{suspended: map[string]bool{}, byName: map[string]Skipped{}}
+	*t = skipTally{byName: map[string]Skipped{}}
 	for i := range cp.Pipelines {
 		p := &cp.Pipelines[i]
-		if p.Suspended && !p.Lane.Behind {
-			t.suspended[pipelines.NameOf(p.ID)] = true
-		}
 		if s, _ := splitReason(p.Reason); s.Total > 0 {
 			t.byName[pipelines.NameOf(p.ID)] = s
 		}
@@ -79,7 +74,7 @@ func (t *skipTally) store(cp *recovery.Checkpoint) {
 		p := &cp.Pipelines[i]
 		name := pipelines.NameOf(p.ID)
 		if s, ok := t.byName[name]; ok && name != last {
-			p.Reason = fmt.Sprintf(skippedPrefix, s.Total, s.Current) + p.Reason
+			p.Reason = fmt.Sprintf(skippedPrefix, s.Total, 0) + p.Reason
 		}
 		last = name
 	}
@@ -101,34 +96,17 @@ func (rn *Runner) lostArrivals(leaf *sql.Query) (lost []windows.Span) {
 // gaps returns the offsets of the core's input that hold no records to skip.
 func (c *pipelinesCore) gaps() offsetgap.List { return c.runner.Log.Gaps(c.source.topic, c.partition) }
 
-// countSkipped counts a record for each suspended pipeline that would have read it.
-func (c *pipelinesCore) countSkipped(r *partition.Record) {
-	t := &c.skipped
-	c.Skippers(r, func(name string) {
-		if t.byName == nil {
-			t.byName = map[string]Skipped{}
-		}
-		s := t.byName[name]
-		t.byName[name] = Skipped{s.Total + 1, s.Current + 1}
-	})
-}
-
-// settleSkipped follows a switch: it forgets deleted pipelines, and ends the suspension of those
-// that run again.
+// settleSkipped follows a switch, and forgets deleted pipelines.
 func (c *pipelinesCore) settleSkipped() {
-	t := &c.skipped
-	t.suspended = c.Suspended()
-	if len(t.byName) == 0 {
+	if len(c.skipped.byName) == 0 {
 		return
 	}
+
 	present := c.Starts()
-	for name, s := range t.byName {
-		if _, ok := present[name]; !ok {
-			delete(t.byName, name)
-		} else if !t.suspended[name] {
-			t.byName[name] = Skipped{Total: s.Total}
-		}
-	}
+	maps.DeleteFunc(c.skipped.byName, func(name string, _ Skipped) bool {
+		_, isPresent := present[name]
+		return !isPresent
+	})
 }
 
 // skippedText is the remark about skipped input, or "" if nothing was skipped.

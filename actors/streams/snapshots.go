@@ -14,7 +14,6 @@ var _ host.SnapshotCore = (*pipelinesCore)(nil)
 // snapshotOptions lets a core load snapshots into the store that it is restored with.
 func (rn *Runner) snapshotOptions(r host.Restoring) pipelines.SnapshotOptions {
 	return pipelines.SnapshotOptions{
-		Ready: func() bool { return true },
 		Load: func(id string, s pipelines.Snapshot) (bool, error) {
 			return r.LoadSnapshot(recovery.Snapshot(s), snapshot.Target{Store: r.Store, Ranges: stateRanges(id), Mark: pipelines.ImportMark(id)})
 		},

@@ -62,7 +62,6 @@ type sourcePlan struct {
 	references map[string]uint64           // IDs of the newest versions of their reference data, by key
 	courses    map[string]*settings.Course // by name, also of other sources' pipelines
 	stopped    map[string]string           // see sendersToStop
-	parks      bool                        // suspended pipelines keep their place
 	enriched   bool                        // queries see message enrichments
 
 	// byPartition is nil unless the source is a shuffle topic. Its last plan has no pipelines, and also
@@ -82,7 +81,7 @@ func (p *sourcePlan) has(matches func(*pipelines.Definition) bool) bool {
 
 // sameRuns reports whether two plans have the same runs, and start and stop them alike.
 func (p *sourcePlan) sameRuns(o *sourcePlan) bool {
-	return slices.Equal(p.pipelines, o.pipelines) && p.parks == o.parks && maps.Equal(p.stopped, o.stopped) && !slices.ContainsFunc(p.pipelines, func(d pipelines.Definition) bool {
+	return slices.Equal(p.pipelines, o.pipelines) && maps.Equal(p.stopped, o.stopped) && !slices.ContainsFunc(p.pipelines, func(d pipelines.Definition) bool {
 		a, b := p.courses[d.Name], o.courses[d.Name]
 		return a != b && !reflect.DeepEqual(a, b)
 	})

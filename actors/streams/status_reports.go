@@ -70,7 +70,7 @@ func (sum *reportSum) addPartition(p Partition, r *report) {
 	p.Start = r.Starts[name]
 	p.Position = r.Position
 	p.Skipped = r.Skipped[name]
-	p.Lag = r.Lag + p.Skipped.Current
+	p.Lag = r.Lag
 	p.Figures = partition.PipelineFigures{Watermark: windows.Unset, Arrival: windows.Unset}
 
 	own := slices.IndexFunc(r.Pipelines, func(f partition.PipelineFigures) bool { return f.Name == name })

@@ -98,7 +98,9 @@ func (p *pipeline) adopt(want *Clock) error {
 
 // cannotAdopt reports whether the error of a load says that the release's state does not fit the present plan. The
 // pipeline then does without that state, because waiting would stop the other pipelines of its core for ever.
-func (p *pipeline) cannotAdopt(err error) bool { return errors.Is(err, windows.ErrState) && p.mayDiffer() }
+func (p *pipeline) cannotAdopt(err error) bool {
+	return errors.Is(err, windows.ErrState) && p.mayDiffer()
+}
 
 // loadOrRecover is load for a core that continues from its store.
 func (p *pipeline) loadOrRecover(at *Clock) error {

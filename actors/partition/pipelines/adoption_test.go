@@ -179,16 +179,14 @@ func TestStateThatDoesNotFitThePresentPlanIsComputedAgain(t *testing.T) {
 	t.Parallel()
 	base := partitiontest.Base
 	g := newRig(t, Options{Source: "s", SinglePartition: true}, 0)
-	g.compile = func(d *Definition, single bool) ([]*sql.Query, error) {
-		queries, err := Compile(d, single)
-		queries[0].Aggregates[0].Kind = windows.Max
-		return queries, err
-	}
-	g.fresh(0)
 	g.plans([]Definition{{Name: "p", Early: windows.Hour, Query: "SELECT SUM(v) AS n INTO o FROM s TIMESTAMP BY t GROUP BY TumblingWindow(minute, 1)"}}, nil)
 	g.sendAt(base+windows.Second, `,"v":1`)
 	g.sendAt(base+2*windows.Second, `,"v":2`)
 	g.flush()
+
+	// The last byte of the operator's record describes its aggregates.
+	operator := g.store[string(append(g.core.pipes[0].nodePrefix(0), 2))]
+	operator[len(operator)-1]++
 
 	g.upgrade(kept)
 	g.crash(kept)

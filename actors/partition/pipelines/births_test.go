@@ -113,7 +113,7 @@ func TestABackfillKeepsItsBirthsToItself(t *testing.T) {
 	duty := FullDuty()
 	duty.Start, duty.Backfills = 0, true
 	r.duties = map[Run]*Duty{RunOf(&back): &duty}
-	r.core.Direct(r.duties, true)
+	r.core.Direct(r.duties)
 	r.plans([]Definition{back, live}, nil)
 	catchUp(r.rig)
 	r.expect(`live {"name":"1","value":1}`, `back {"name":"temp","value":1}`)

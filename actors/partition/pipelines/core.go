@@ -124,7 +124,6 @@ type Core struct {
 	lanes   []*lane
 	lane    *lane // that this core belongs to; nil: it is a main core
 	duties  map[Run]*Duty
-	parks   bool
 	due     []due
 	rebuilt bool // see RebuiltSome
 

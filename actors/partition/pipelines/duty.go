@@ -153,17 +153,17 @@ func (p *pipeline) heeds(named map[[8]byte]bool) bool {
 }
 
 // Direct gives the core the duties of its runs; a run that is missing has the [FullDuty]. The core
-// keeps the map. parks says that a suspended pipeline stops in a lane instead of skipping its input.
+// keeps the map.
 //
 // It must be called before the core is restored. Bounds apply at once. Runs are started and stopped
 // by the next Switch.
-func (c *Core) Direct(duties map[Run]*Duty, parks bool) {
-	c.duties, c.parks = duties, parks
+func (c *Core) Direct(duties map[Run]*Duty) {
+	c.duties = duties
 	for _, p := range c.pipes {
 		p.duty = duties[RunOf(&p.def)]
 	}
 	for _, l := range c.lanes {
-		l.core.Direct(duties, parks)
+		l.core.Direct(duties)
 	}
 }
 
@@ -177,7 +177,7 @@ func (c *Core) dutyOf(d *Definition) Duty {
 // steer is the first half of a Switch. It creates, stops, starts and drops lanes, and returns the
 // definitions that are left for the core itself.
 func (c *Core) steer(defs []Definition, version uint64, refused map[string]string) (rest []Definition, changed bool, err error) {
-	if len(c.lanes) == 0 && len(c.duties) == 0 && (len(refused) == 0 || !c.parks) {
+	if len(c.lanes) == 0 && len(c.duties) == 0 && len(refused) == 0 {
 		return defs, false, nil
 	}
 	running, old := map[Run][]*pipeline{}, map[Run]*lane{}
@@ -192,7 +192,7 @@ func (c *Core) steer(defs []Definition, version uint64, refused map[string]strin
 	var lanes []*lane
 	for _, d := range defs {
 		run, duty := RunOf(&d), c.dutyOf(&d)
-		stops := duty.Held || duty.Suspension != "" || c.parks && refused[d.Name] != ""
+		stops := duty.Held || duty.Suspension != "" || refused[d.Name] != ""
 		l, mine := old[run], running[run]
 		c.regroup(mine, &d)
 		if duty.Backfills && l == nil && len(mine) == 0 {

@@ -52,7 +52,7 @@ func TestALaneDoesNotRepeatTheDeadLettersOfUnreadableRecords(t *testing.T) {
 		if incoming.Start = 0; second.Name == old.Name {
 			outgoing.Outgoing, outgoing.Gives, incoming.Takes = true, 2, 2
 		}
-		r.core.Direct(map[Run]*Duty{RunOf(&old): &outgoing, RunOf(&second): &incoming}, true)
+		r.core.Direct(map[Run]*Duty{RunOf(&old): &outgoing, RunOf(&second): &incoming})
 		r.plans([]Definition{old, second}, nil)
 		unreadable()
 		catchUp(r)

@@ -87,7 +87,7 @@ func (p *pipeline) keepsMoreThanWindows() bool {
 
 // isEmpty returns Clock.Empty.
 func (p *pipeline) isEmpty() bool {
-	return p.horizon != nil && !p.accepts && p.dedup == nil && !p.holds() && p.core.o.Snapshots.ready()
+	return p.horizon != nil && !p.accepts && p.dedup == nil && !p.holds()
 }
 
 // newestReplayed returns a time that no record in a gap of the replay is later than.
@@ -151,9 +151,6 @@ func (c *Core) SkipDeleted(input Retained) error {
 		if err := p.endBirths(from); err != nil {
 			return err
 		}
-		if !c.o.Snapshots.ready() {
-			continue
-		}
 		p.countLoss()
 		if p.delaysRows() {
 			p.lack(gap{max(from, p.from), input}, max(p.reached(), input.Arrival+p.lead()))
@@ -174,7 +171,7 @@ func (f *Feed) Lose(input Retained) error {
 	replayed := min(input.Start, max(l.position, c.position))
 	for _, p := range c.pipes {
 		from := max(c.position, p.begin)
-		if from >= replayed || !c.o.Snapshots.ready() {
+		if from >= replayed {
 			continue
 		}
 		at := l.clockOf(p)
@@ -242,7 +239,7 @@ func isIncomplete(r *partition.Record) bool {
 // passOnIncomplete follows the step of a marked row.
 func (c *Core) passOnIncomplete(r *partition.Record) {
 	c.incomplete = false
-	if c.suppressed || !c.o.Snapshots.ready() {
+	if c.suppressed {
 		return
 	}
 	for _, p := range c.pipes {

@@ -11,9 +11,8 @@ import (
 
 // Switch makes the pipelines those of the definitions: one whose definition and
 // plan are the same goes on, a changed or new one starts at the present
-// position, others are dropped with their state. The names in refused are
-// suspended for the reason given; a suspended one that is no longer refused
-// starts anew, unless the core parks it (see [Core.Direct]). It reports whether anything changed, which the first look at the
+// position, others are dropped with their state. The names in refused stop
+// in a lane for the reason given. It reports whether anything changed, which the first look at the
 // node's clocks does as well. The host makes it a barrier.
 func (c *Core) Switch(defs []Definition, version uint64, refused map[string]string) (bool, error) {
 	before, err := c.prepareBirths(defs)
@@ -36,25 +35,21 @@ func (c *Core) switchPlans(defs []Definition, version uint64, refused map[string
 	if err != nil {
 		return false, err
 	}
-	if c.parks {
-		refused = nil
-	}
 	old, same := map[string]*pipeline{}, map[Definition][]*pipeline{}
 	for _, p := range c.pipes {
 		old[p.id], same[p.def] = p, append(same[p.def], p)
 	}
 	var next []*pipeline
 	for _, d := range defs {
-		cause := refused[d.Name]
 		mine := same[d] // needs no compiling
-		if len(mine) == 0 || mine[0].lacks || mine[0].suspended && cause == "" {
+		if len(mine) == 0 || mine[0].lacks || mine[0].suspended {
 			if mine, err = c.newPipelines(d, c.position); err != nil {
 				return false, err
 			}
 		}
 		hasActor := slices.ContainsFunc(mine, func(p *pipeline) bool { return old[p.id] != nil && old[p.id].actor != nil })
 		for _, p := range mine {
-			if kept := old[p.id]; kept != nil && !(kept.suspended && cause == "") && kept.meaning == p.meaning {
+			if kept := old[p.id]; kept != nil && !kept.suspended && kept.meaning == p.meaning {
 				kept.labels = p.labels // the query may have another place in the script now
 				p, kept.lacks = kept, false
 				if !hasActor { // otherwise SettleActors changes the definition, together with the code
@@ -64,13 +59,6 @@ func (c *Core) switchPlans(defs []Definition, version uint64, refused map[string
 			} else {
 				changed = true
 				c.effects.Journal = append(c.effects.Journal, partition.Entry{Position: c.position, Kind: partition.EntryResume, Payload: []byte(p.id)})
-			}
-			if cause != "" && !p.suspended {
-				changed = true
-				if err := p.suspend(cause); err != nil {
-					return false, err
-				}
-				c.effects.Journal = append(c.effects.Journal, partition.Entry{Position: c.position, Kind: partition.EntrySuspend, Payload: []byte(p.id)})
 			}
 			next = append(next, p)
 		}
@@ -142,8 +130,7 @@ func (c *Core) Runs(defs []Definition) bool {
 // drop makes the next Save delete a pipeline's state.
 func (c *Core) drop(id string) { c.dropped = append(c.dropped, id) }
 
-// suspend ends a pipeline's windows: it starts anew when it is no longer
-// refused, so nothing is kept for it.
+// suspend ends the windows of a pipeline that the next Switch drops.
 func (p *pipeline) suspend(cause string) error {
 	if err := p.release(); err != nil {
 		return err

@@ -15,7 +15,7 @@ type Recovery struct {
 	// OldStore says that a replay from the store would be long, or would lack input or journal entries.
 	// Each pipeline then starts from its newest state.
 	OldStore bool
-	// MayLose lets a pipeline continue although its state cannot be rebuilt: see Loss.
+	// MayLose lets a pipeline continue although its state cannot be rebuilt: see Loss. A standby copy may not.
 	MayLose bool
 	// Earlier is nil unless an earlier release has written the checkpoint.
 	Earlier *EarlierRelease

@@ -211,7 +211,7 @@ func TestWindowsThatLackInputAreMarked(t *testing.T) {
 	} {
 		g, duty := newMarkingRig(t, Options{}), FullDuty()
 		change(&duty)
-		g.core.Direct(map[Run]*Duty{{Name: "a"}: &duty}, true)
+		g.core.Direct(map[Run]*Duty{{Name: "a"}: &duty})
 		g.plans([]Definition{minuteSums("a", "t", windows.Hour)}, nil)
 		g.send(58, 62, 1)
 		g.send(63, 63, 2)

@@ -118,10 +118,6 @@ func stream(r *rand.Rand, n int, plans [][]Definition) []step {
 		case x < 7 && len(plans) > 1:
 			steps = append(steps, step{defs: plans[r.IntN(len(plans))]})
 			continue
-		case x < 8 && len(plans) > 1:
-			defs := plans[r.IntN(len(plans))]
-			steps = append(steps, step{defs: defs, refused: map[string]string{defs[r.IntN(len(defs))].Name: "no such topic"}})
-			continue
 		}
 		d := r.IntN(len(skew))
 		event := arrival + skew[d] + windows.Tick(r.IntN(4000)-3000)*windows.Millisecond

@@ -102,7 +102,7 @@ func (r *rig) fresh(position int64) {
 		o.Compile = r.compile
 	}
 	o.State, o.Actors.TopicPrefix = r.store, stateTopic
-	o.Snapshots = SnapshotOptions{Load: r.loadSnapshot, Ready: func() bool { return r.mayLose }}
+	o.Snapshots = SnapshotOptions{Load: r.loadSnapshot}
 	o.PieceBytes = cmp.Or(o.PieceBytes, 3*workBytes)
 	o.Pause = func(mayCommit bool) error {
 		if !mayCommit || r.between == nil {
@@ -115,7 +115,7 @@ func (r *rig) fresh(position int64) {
 	}
 	r.core = New(o, position)
 	r.core.Effects().Pool = partitiontest.SmallChunks{}
-	r.core.Direct(r.duties, r.duties != nil)
+	r.core.Direct(r.duties)
 }
 
 func (r *rig) check(err error) {

@@ -42,7 +42,7 @@ func (e *unluckyEngine) Run(c *sql.UserCall, limit time.Duration) (windows.Value
 func resume(r *rig) {
 	duty := FullDuty()
 	duty.Resumes = 1
-	r.core.Direct(map[Run]*Duty{{Name: "p"}: &duty}, true)
+	r.core.Direct(map[Run]*Duty{{Name: "p"}: &duty})
 	r.change()
 	catchUp(r)
 	r.flush()

@@ -97,16 +97,6 @@ func (s *scenario) run(t *testing.T, d *datadriven.TestData) string {
 		s.rig.plans(append(defs, def), s.rig.refused)
 	case "drop":
 		s.rig.plans(slices.DeleteFunc(slices.Clone(s.rig.defs), func(x Definition) bool { return x.Name == first }), s.rig.refused)
-	case "suspend", "resume":
-		refused := maps.Clone(s.rig.refused)
-		if refused == nil {
-			refused = map[string]string{}
-		}
-		delete(refused, first)
-		if d.Cmd == "suspend" {
-			refused[first] = "topic is gone"
-		}
-		s.rig.plans(s.rig.defs, refused)
 	case "records":
 		for line := range strings.Lines(d.Input) {
 			s.rig.apply(s.record(strings.TrimSuffix(line, "\n")))

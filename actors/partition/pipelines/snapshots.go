@@ -25,11 +25,7 @@ type SnapshotOptions struct {
 	// Load replaces the stored keys of the pipeline with an ID, and writes its [ImportMark]. It reports
 	// false if the snapshot is damaged.
 	Load func(id string, s Snapshot) (ok bool, err error)
-	// Ready reports whether all nodes can read checkpoints with snapshots and losses.
-	Ready func() bool
 }
-
-func (o *SnapshotOptions) ready() bool { return o.Ready != nil && o.Ready() }
 
 // snapshotting is what a pipeline knows about its snapshots.
 type snapshotting struct {
