@@ -38,8 +38,6 @@ type ActorOutcome struct {
 	Rows   []windows.Value // records
 	// Returned says that the handler has returned a value that may have been meant as a row.
 	Returned bool
-	// RoundedKey says that self.key has lost digits.
-	RoundedKey bool
 }
 
 // TimerChange is a call of setTimer, or of clearTimer if Delay is 0.

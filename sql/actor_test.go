@@ -3,8 +3,6 @@ package sql
 import (
 	"strings"
 	"testing"
-
-	"github.com/gemello/gemello/windows"
 )
 
 func actorOptions() Options {
@@ -56,7 +54,6 @@ func TestMistakesWithActors(t *testing.T) {
 	for _, c := range []struct {
 		query, want string
 		finite      bool
-		rules       windows.Rules
 	}{
 		{query: "SELECT * FROM actor.f(devices)", want: "PARTITION BY and the key"},
 		{query: "SELECT * FROM actor.f(devices WHERE v > 1)", want: "move it into a WITH step"},
@@ -65,10 +62,9 @@ func TestMistakesWithActors(t *testing.T) {
 		{query: valid + " TIMESTAMP BY t", want: "TIMESTAMP BY"},
 		{query: valid + " " + valid, want: "used twice"},
 		{query: valid, finite: true, want: "only in pipelines"},
-		{query: valid, rules: windows.Rules4, want: "until all nodes are upgraded"},
 	} {
 		o := actorOptions()
-		o.Finite, o.Rules = c.finite, c.rules
+		o.Finite = c.finite
 		if _, err := Compile(c.query, o); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %v, want %q", c.query, err, c.want)
 		}

@@ -59,8 +59,6 @@ type AnalyticCall struct {
 	// Confidence is a percentage. Spikes and Dips are the mode of SpikeAndDip.
 	Confidence   float64
 	Spikes, Dips bool
-	// Robust keeps extreme values in the history of SpikeAndDip from hiding later spikes.
-	Robust bool
 }
 
 // AnalyticOrder is one expression of ORDER BY.
@@ -70,8 +68,6 @@ type AnalyticOrder struct {
 	// Text orders all text by its bytes. Without it, text that is a number or a time is ordered as
 	// that value.
 	Text bool
-	// NumbersFirst keeps numbers before text in descending order too: see [windows.Tier].
-	NumbersFirst bool
 }
 
 // Reach returns how far back the rows lie on which a result can depend.
@@ -113,7 +109,7 @@ func (a *Analytic) describe(line planLines) {
 		case AnalyticSpikeAndDip, AnalyticChangePoint:
 			text += fmt.Sprintf(" confidence %g spikes %t dips %t", c.Confidence, c.Spikes, c.Dips)
 		}
-		if c.Robust {
+		if c.Kind == AnalyticSpikeAndDip {
 			text += " robust"
 		}
 		for _, o := range c.Order {

@@ -63,7 +63,7 @@ func (u *compilation) analyticCall(x *syntax.Call, column func(syntax.Expr) int)
 		a.Default = column(otherwise)
 	}
 	for _, by := range over.Order {
-		a.Order = append(a.Order, AnalyticOrder{Column: guarded(by.X), Desc: by.Desc, Text: castsToText(by.X), NumbersFirst: u.ranksNumbersFirst(by)})
+		a.Order = append(a.Order, AnalyticOrder{Column: guarded(by.X), Desc: by.Desc, Text: castsToText(by.X)})
 	}
 	return a, nil
 }
@@ -142,7 +142,6 @@ func (u *compilation) analyticArguments(x *syntax.Call, name string, a *Analytic
 		a.Kind, a.Aggregate.Kind, a.SkipNulls = AnalyticTotal, kind, true
 		if count(1, 1) && (kind == windows.Min || kind == windows.Max) {
 			a.Kind, a.Aggregate.Text = AnalyticExtreme, castsToText(value)
-			a.Aggregate.Unquotes, a.Aggregate.NumbersFirst = u.unquotesExtreme(value), u.prefersNumbers(kind, value)
 		} else if kind == windows.Sum {
 			a.Aggregate.Overflow = u.o.Overflow
 		}

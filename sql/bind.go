@@ -143,7 +143,7 @@ func (b *binder) isNeeded() bool {
 			all.planned = true
 		}
 	}
-	return b.err != nil || b.postgres || all.planned || b.parsed.Everyday != nil && !all.streams
+	return b.err != nil || b.postgres || all.planned || b.parsed.Borrows && !all.streams
 }
 
 // linkSteps links the steps of a WITH, each of which sees those before it, and returns all visible steps.

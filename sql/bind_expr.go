@@ -25,9 +25,7 @@ func (b *binder) bindNode(x syntax.Expr, sc *scope) syntax.Expr {
 	x = b.pruneCase(x, sc)
 	switch x := x.(type) {
 	case *syntax.Literal:
-		return b.literal(x)
-	case *syntax.Corrected:
-		return b.bindNode(x.Now, sc)
+		return b.literal(x.Plain())
 	case *syntax.ColumnRef:
 		return b.column(x, sc)
 	case *syntax.Call:

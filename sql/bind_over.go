@@ -120,7 +120,7 @@ func (b *binder) addCall(n *overNode, f *syntax.Call, base *block) syntax.Expr {
 		c.Frame = wholeFrame
 	case len(f.Args) > 0:
 		c.value = b.export(base, f.Args[0])
-		c.Aggregate = windows.Aggregate{Kind: kind, NumbersFirst: true, Text: b.types[f.Args[0]] == syntax.TypeText, Overflow: windows.OverflowFloat}
+		c.Aggregate = windows.Aggregate{Kind: kind, Text: b.types[f.Args[0]] == syntax.TypeText, Overflow: windows.OverflowFloat}
 	}
 	if name == "LAG" || name == "LEAD" {
 		distance := 1.0

@@ -312,8 +312,13 @@ func (b *binder) qualified(s *scope, x *syntax.ColumnRef) syntax.Expr {
 	if t == nil || len(x.Path) == 1 {
 		return nil
 	}
-	path := b.afterAlias(x.Path)
-	if y := b.listed(t.columns, x.Pos, path); y != nil {
+
+	path, columns := x.AfterSource(), t.columns
+	if x.Bracketed && !b.postgres { // SQL tools put every name in quotes, also that of the built-in column
+		columns = slices.DeleteFunc(slices.Clone(columns), func(c column) bool { return c.hidden && c.name == syntax.MeasuredText })
+	}
+
+	if y := b.listed(columns, x.Pos, path); y != nil {
 		return y
 	}
 	if y := b.field(t.columns, x.Pos, path); y != nil {
@@ -372,7 +377,7 @@ func (b *binder) star(item syntax.SelectItem, sc *scope) (columns []column) {
 		b.fail(syntax.ErrorOf(errkind.NotSupported, item.Pos, "the alias of a table, or the members by their names",
 			"%s.* is not supported", syntax.Clip(syntax.PathText(item.Qualifier))))
 	} else {
-		record := b.bind(&syntax.ColumnRef{Pos: item.Pos, Path: item.Qualifier}, sc)
+		record := b.bind(item.QualifierColumn(), sc)
 		columns = []column{{x: record, open: func(at syntax.Pos, path []string) syntax.Expr { return memberAt(b.shared(record), at, path) }}}
 	}
 	if b.charge(item.Pos, len(columns)); b.err != nil {

@@ -117,7 +117,7 @@ func (b *binder) postgresLabel(item syntax.SelectItem, name string, sc *scope) s
 	if _, isCase := item.Expr.(*syntax.CaseExpr); isCase {
 		return "case"
 	}
-	if _, isTruth := item.Expr.(*syntax.Corrected); isTruth || item.Alias == "" && syntax.DefaultName(item.Expr, -1) == "col0" {
+	if _, isTruth := syntax.AsSpelled(item.Expr); isTruth || item.Alias == "" && syntax.DefaultName(item.Expr, -1) == "col0" {
 		return syntax.UnnamedColumn
 	}
 	for _, t := range sc.tables {

@@ -149,9 +149,6 @@ func isLateralJoin(j *syntax.Join) bool {
 }
 
 func isAlwaysTrue(x syntax.Expr) bool {
-	if c, ok := x.(*syntax.Corrected); ok {
-		x = c.Now
-	}
 	v, ok := valueOfConstant(x)
 	return ok && truth(&v) == isTrue
 }

@@ -63,6 +63,9 @@ func (c *carrier) identity(x syntax.Expr) string {
 		if r.OrRecord {
 			text += " or the record"
 		}
+		if r.Bracketed {
+			text += " in brackets"
+		}
 	} else {
 		_, _ = syntax.Rewrite(x, func(r *syntax.ColumnRef) (syntax.Expr, error) {
 			text += " " + decimal(r.Apply)
@@ -78,7 +81,7 @@ func (c *carrier) identity(x syntax.Expr) string {
 // key appends a column even if the carrier has the same one already, and returns its place.
 func (c *carrier) key(x syntax.Expr) int {
 	at, text := len(c.query.Items), c.identity(x)
-	name := syntax.PrintExpr(x)
+	name := syntax.PrintAsName(x)
 	if r, ok := x.(*syntax.ColumnRef); ok {
 		if name = strings.Join(r.Path, "."); len(r.Path) == 0 && r.Apply == 0 {
 			// The record of the source has the built-in columns too, as * does.

@@ -45,7 +45,7 @@ func (e *Env) cast(v windows.Value, k windows.Kind) (windows.Value, bool) {
 		return windows.StringOf(string(jsontext.AppendText(nil, &v))), true
 	case windows.Datetime:
 		if from == windows.String {
-			t, ok := e.parseDatetime(strings.TrimSpace(v.Str()))
+			t, ok := parseDatetime(strings.TrimSpace(v.Str()))
 			return windows.DatetimeOf(t), ok
 		}
 	case windows.Bit:

@@ -120,7 +120,7 @@ func eventTime(e *Env) windows.Value {
 	if v := e.row[0]; v.Kind() == windows.Datetime {
 		return v
 	}
-	if t, ok := e.parseDatetime(e.row[0].Str()); ok && inRange(t) {
+	if t, ok := parseDatetime(e.row[0].Str()); ok && inRange(t) {
 		return windows.DatetimeOf(t)
 	}
 	return windows.Value{}
@@ -204,8 +204,8 @@ func (p *columnPlanner) tagsTerm(x syntax.Expr) (Term, bool) {
 // simplified returns an expression with the same values, in a form that has a loop.
 func simplified(x syntax.Expr) syntax.Expr {
 	switch x := x.(type) {
-	case *syntax.Corrected:
-		return simplified(x.Now)
+	case *syntax.Spelled:
+		return simplified(x.X)
 	case *syntax.CaseExpr:
 		if x.Operand == nil || len(x.Whens) > maxRanges {
 			return x

@@ -94,8 +94,7 @@ func (q *Query) ConfirmNumber(env *Env, arg int) {
 func (c *compiler) planColumns() {
 	q := c.q
 
-	// The loops follow the rules from Rules6 on, and a stored pipeline keeps its own.
-	readsColumns := (c.o.Finite && !c.legacy()) || (c.o.Replay && q.Rules >= windows.Rules6)
+	readsColumns := c.o.Finite || c.o.Replay
 	isCompiled := !c.checking && len(c.faults.list) == 0 && c.tooComplex == nil
 	isLowered := q.Dedup == nil || q.Dedup.Deferred
 	needsPayloads := len(q.applies)+len(q.fits)+len(q.functions) > 0

@@ -48,7 +48,7 @@ func (e *Env) order(a, b *windows.Value) (int, bool) {
 func (e *Env) compare(a, b *windows.Value, asText bool) (int, bool) {
 	switch ta, tb := a.Kind() == windows.String, b.Kind() == windows.String; {
 	case ta && tb:
-		if !asText && !e.Legacy && mayBeTime(a.Str()) && mayBeTime(b.Str()) {
+		if !asText && mayBeTime(a.Str()) && mayBeTime(b.Str()) {
 			if !e.spend(len(a.Str()) + len(b.Str())) {
 				return 0, false
 			}

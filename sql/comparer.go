@@ -23,7 +23,7 @@ type comparer struct {
 
 // ranker returns the comparer of a condition that asks for the order of two values.
 func (c *compiler) ranker(x syntax.Expr, asText bool, a, b code) *comparer {
-	return &comparer{text: lazyText(x), asText: asText, ranks: !asText, numeric: c.numericTexts, constant: [2]bool{a.constant(), b.constant()}}
+	return &comparer{text: lazyText(x), asText: asText, ranks: !asText, numeric: c.isExpression, constant: [2]bool{a.constant(), b.constant()}}
 }
 
 // matcher returns the comparer of a condition that asks whether a equals one of some values, or with

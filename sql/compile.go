@@ -57,8 +57,6 @@ type Options struct {
 	// Assume accepts calls of functions, and joins with reference data, that the options lack. Each
 	// gets a warning. The queries can be checked but not run.
 	Assume bool
-	// Rules is the version of the rules that gives the script its meaning; 0 is the newest.
-	Rules windows.Rules
 	// WholeKeys makes each group of a window with HOLD a meter of its own. It serves a run whose stored state is
 	// divided in that way, until its successor takes over.
 	WholeKeys bool
@@ -125,7 +123,6 @@ func (u *compilation) plan(text string) (*Plan, error) {
 		return nil, (&faults{list: errs}).err()
 	}
 	u.warnings = s.Warnings
-	u.faults.add(checkRules(&s.Notes, u.o))
 	plan, err := &Plan{ReadsClock: s.ReadsClock}, error(nil)
 	b := newBinder(u, s, plan)
 	needsBinder := u.o.Finite && b.isNeeded()
@@ -143,7 +140,7 @@ func (u *compilation) plan(text string) (*Plan, error) {
 	if u.tooComplex != nil {
 		return nil, u.tooComplex // other faults may only follow from it
 	}
-	if t := u.starTwins; len(t.wanted) > 0 && !t.carried && u.follows(windows.Rules4, "$twin is the twin instead of NULL after a step with *") {
+	if t := u.starTwins; len(t.wanted) > 0 && !t.carried {
 		again := newCompilation(u.o)
 		again.starTwins = starTwins{wanted: t.wanted, carried: true}
 		return again.plan(text)
@@ -188,8 +185,8 @@ func (u *compilation) script(s *syntax.Script) []*Query {
 const (
 	// MaxQueries bounds the queries of a script.
 	MaxQueries = 1024
-	// MaxNodes bounds the nodes of one query's tree. The previous release ran releasedNodes.
-	MaxNodes, releasedNodes = 128, 9
+	// MaxNodes bounds the nodes of one query's tree.
+	MaxNodes = 128
 	// maxCompileWork bounds the expression nodes that are copied and compiled.
 	maxCompileWork = 200_000
 )
@@ -200,23 +197,19 @@ type compilation struct {
 	steps
 	spellings
 	faults     faults
-	patterns   map[string]scriptRegex
+	patterns   map[string]*regex
 	warnings   []syntax.Warning // of the script as a whole
 	checked    map[use]bool     // expressions whose faults are known
 	work       int
 	tooComplex *syntax.Error
-	newFeature string // see Query.NewFeature
 
-	numericTexts bool     // see comparer.numeric
-	ranking      ranking  // of the block that is being compiled
-	formulas     int      // of that block: see maxFormulas
-	shortcutWork int      // which does not count in work
-	carrying     bool     // the query that is being compiled gives its rows to an operator
-	hasHold      bool     // a query of the script has HOLD
-	isExpression bool     // the script stands for an [Expression]
-	role         Role     // of that expression
-	creationTime bool     // see Query.ReadsCreationTime
-	newerRules   []string // see Query.NewerRules
+	ranking      ranking // of the block that is being compiled
+	formulas     int     // of that block: see maxFormulas
+	shortcutWork int     // which does not count in work
+	carrying     bool    // the query that is being compiled gives its rows to an operator
+	hasHold      bool    // a query of the script has HOLD
+	isExpression bool    // the script stands for an [Expression]
+	role         Role    // of that expression
 
 	// planners make the operators. A planner's compiler knows the operation's columns, so a join can
 	// compile its condition. Faults go to the compiler's list.
@@ -233,16 +226,13 @@ type compilation struct {
 
 }
 
-// usesNew notes that the script uses a construct which the previous release cannot compile.
-func (u *compilation) usesNew(feature string) { u.newFeature = cmp.Or(u.newFeature, feature) }
-
 func newCompilation(o *Options) *compilation {
 	return &compilation{
 		o:         o,
 		steps:     steps{byName: map[string]*step{}, tables: map[int]string{}, stepColumns: map[syntax.Expr]string{}},
-		spellings: spellings{map[syntax.Expr]string{}, map[syntax.Expr]string{}, map[syntax.Expr]string{}, map[syntax.Expr]*longText{}, map[*syntax.Corrected]bool{}},
+		spellings: spellings{map[syntax.Expr]string{}, map[syntax.Expr]string{}, map[syntax.Expr]string{}, map[syntax.Expr]*longText{}, map[syntax.Spelled]bool{}},
 		checked:   map[use]bool{},
-		patterns:  map[string]scriptRegex{},
+		patterns:  map[string]*regex{},
 		planners:  map[*syntax.Operation]func(*compiler) Operator{},
 
 		tableColumns: map[syntax.Expr]bool{},
@@ -306,11 +296,8 @@ func (u *compilation) output(s *syntax.Select, before int) []*Query {
 		u.o.SinglePartition = true
 	}
 	for _, q := range queries {
-		switch n := len(q.Nodes()); {
-		case n > MaxNodes:
+		if n := len(q.Nodes()); n > MaxNodes {
 			u.faults.add(syntax.ErrorAt(s.Pos, "", "the query needs %d stages, and the limit is %d; split the script into pipelines that read each other's output", n, MaxNodes))
-		case n > releasedNodes:
-			u.usesNew("more than " + decimal(releasedNodes) + " steps with windows")
 		}
 	}
 	return queries
@@ -342,8 +329,6 @@ func (u *compilation) finish(queries []*Query, o *syntax.Ordering) {
 		} else if size > shortPlan {
 			planText -= size
 		}
-		q.NewFeature, q.ReadsCreationTime = u.newFeature, u.creationTime
-		q.NewerRules = u.newerRules
 		q.topicReferences = u.o.TopicReferences
 		for _, in := range q.Nodes() {
 			in.limits.shares = (len(queries) + fullShares - 1) / fullShares

@@ -34,7 +34,7 @@ const (
 func (c *compiler) refuseAppliedTime(from *syntax.SourceItem) {
 	for _, x := range append([]syntax.Expr{from.Timestamp}, from.Over...) {
 		_, err := syntax.Rewrite(x, func(r *syntax.ColumnRef) (syntax.Expr, error) {
-			if r.Apply == 0 || !c.follows(windows.Rules6, "TIMESTAMP BY refuses the columns of APPLY and JOIN, which are NULL there") {
+			if r.Apply == 0 {
 				return r, nil
 			}
 			return nil, syntax.ErrorAt(r.Pos, "", "TIMESTAMP BY comes before APPLY and JOIN, and cannot use their columns; "+

@@ -104,13 +104,8 @@ func (c *compiler) call(x *syntax.Call) (code, error) {
 	if err := syntax.CheckArgs(x, f.name, f.min, f.max); err != nil {
 		return code{}, err
 	}
-	if err := c.requires(f.since, x.Pos, f.name); err != nil {
-		return code{}, err
-	}
-	if isGeoFunction(name) {
-		if c.usesNew(name); f.eval == nil {
-			return c.relation(x, name)
-		}
+	if isGeoFunction(name) && f.eval == nil {
+		return c.relation(x, name)
 	}
 	args, err := c.exprs(x.Args)
 	if err != nil {
@@ -164,7 +159,7 @@ func (c *compiler) aggregate(x *syntax.Call, kind windows.AggregateKind) (code, 
 	}
 	all := x.Star
 	if !all && kind == windows.Count {
-		r, ok := syntax.Released(x.Args[0]).(*syntax.ColumnRef)
+		r, ok := syntax.InPlan(x.Args[0]).(*syntax.ColumnRef)
 		all = ok && len(r.Path) == 1 && c.isSource(r.Path[0])
 	}
 	if all && x.Distinct {
@@ -180,8 +175,7 @@ func (c *compiler) aggregate(x *syntax.Call, kind windows.AggregateKind) (code, 
 		}
 		a.Arg = arg
 		if kind == windows.Min || kind == windows.Max {
-			a.Text, a.Unquotes = castsToText(x.Args[0]), c.unquotesExtreme(x.Args[0])
-			a.NumbersFirst = c.prefersNumbers(kind, x.Args[0])
+			a.Text = castsToText(x.Args[0])
 			c.watchExtreme(x, a)
 		}
 	}
@@ -216,7 +210,7 @@ func (c *compiler) add(x *syntax.Call, a windows.Aggregate) (int, error) {
 // castsToText reports whether the query itself makes text of one of the values.
 func castsToText(xs ...syntax.Expr) bool {
 	return slices.ContainsFunc(xs, func(x syntax.Expr) bool {
-		c, ok := syntax.Released(x).(*syntax.CastExpr)
+		c, ok := syntax.InPlan(x).(*syntax.CastExpr)
 		return ok && c.Kind == windows.String
 	})
 }
@@ -257,10 +251,7 @@ func (c *compiler) special(x *syntax.Call, name string) (result code, known bool
 		return code{}, true, err
 	}
 	switch name {
-	case "COALESCE":
-		result, err = c.coalesce(x)
-	case "ISNULL":
-		c.usesNew(name)
+	case "COALESCE", "ISNULL":
 		result, err = c.coalesce(x)
 	case "IIF":
 		result, err = c.caseExpr(&syntax.CaseExpr{Pos: x.Pos, Whens: []syntax.When{{Cond: x.Args[0], Then: x.Args[1]}}, Other: x.Args[2]})

@@ -62,7 +62,7 @@ type watchedArg struct {
 
 // watchExtreme makes the query report the text that a call of MIN or MAX leaves out.
 func (c *compiler) watchExtreme(x *syntax.Call, a windows.Aggregate) {
-	if a.NumbersFirst && !a.Text && mayBeText(x.Args[0]) && !slices.ContainsFunc(c.q.watched, func(w watchedArg) bool { return w.arg == a.Arg }) {
+	if !a.Text && mayBeText(x.Args[0]) && !slices.ContainsFunc(c.q.watched, func(w watchedArg) bool { return w.arg == a.Arg }) {
 		c.q.watched = append(c.q.watched, watchedArg{a.Arg, c.doubt(remark.MixedText, x)})
 	}
 }

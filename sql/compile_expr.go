@@ -1,7 +1,6 @@
 package sql
 
 import (
-	"bytes"
 	"iter"
 	"strings"
 
@@ -100,26 +99,21 @@ func (c *code) value() windows.Value { return c.eval(nil) }
 const maxFolded = 4096
 
 // fold combines operands: what depends on constants only is evaluated once
-// and for all, unless it fails or overflows, which every row reports, or depends on Env.Legacy.
+// and for all, unless it fails or overflows, which every row reports.
 func fold(f func(*Env) windows.Value, operands ...code) code {
 	on := onNothing
 	for i := range operands {
 		on = min(on, operands[i].on)
 	}
 	if on == onNothing {
-		e, legacy := &Env{}, &Env{Legacy: true}
-		v, w := f(e), f(legacy)
-		fine := func(e *Env) bool { return len(e.Errors) == 0 && e.Counts == (Counts{}) }
-		if fine(e) && fine(legacy) && len(v.Str()) <= maxFolded && sameValue(&v, &w) {
+		e := &Env{}
+		v := f(e)
+		if len(e.Errors) == 0 && e.Counts == (Counts{}) && len(v.Str()) <= maxFolded {
 			return constant(v)
 		}
 		on = onRow
 	}
 	return code{eval: f, on: on}
-}
-
-func sameValue(a, b *windows.Value) bool {
-	return a.Kind() == b.Kind() && bytes.Equal(jsontext.AppendValue(nil, a), jsontext.AppendValue(nil, b))
 }
 
 func (c *compiler) exprs(xs []syntax.Expr) ([]code, error) {
@@ -162,8 +156,8 @@ func (c *compiler) node(x syntax.Expr) (code, error) {
 		return constant(x.Value), nil
 	case *syntax.GroupRef:
 		return keyCode(x.At), nil
-	case *syntax.Corrected:
-		return c.corrected(x, c.expr)
+	case *syntax.Spelled:
+		return c.spelled(*x, c.expr)
 	case *syntax.ColumnRef:
 		return c.columnRef(x)
 	case *syntax.UnaryExpr:
@@ -218,7 +212,7 @@ func (c *compiler) columnRef(x *syntax.ColumnRef) (code, error) {
 func (c *compiler) resultColumn(x *syntax.ColumnRef) (code, error) {
 	if len(x.Path) == 1 {
 		name := strings.ToLower(x.Path[0])
-		if item := syntax.Correct(c.aliases[name], x.Item); item != nil && !c.busy[name] {
+		if item := syntax.Spell(x.Item, c.aliases[name]); item != nil && !c.busy[name] {
 			c.busy[name] = true
 			defer delete(c.busy, name)
 			if x.Item != nil {
@@ -256,7 +250,9 @@ func prefixes(x syntax.Expr) iter.Seq2[*syntax.ColumnRef, []string] {
 			return
 		}
 		for n := len(column.Path) - 1; n > 0 || n == 0 && column.Apply > 0; n-- {
-			if !yield(&syntax.ColumnRef{Pos: column.Pos, Path: column.Path[:n], Own: column.Own, Apply: column.Apply}, column.Path[n:]) {
+			prefix := &syntax.ColumnRef{Pos: column.Pos, Path: column.Path[:n], Own: column.Own, Apply: column.Apply}
+			prefix.Bracketed = column.Bracketed && n > 1
+			if !yield(prefix, column.Path[n:]) {
 				return
 			}
 		}

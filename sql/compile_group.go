@@ -98,7 +98,7 @@ func (c *compiler) stages(s *syntax.Select) error {
 		if at, isKey := c.groups[c.folded(g.Expr)]; isKey && c.isPartitionKey(g.Expr) && c.q.partitionKeyAt < 0 {
 			c.q.partitionKeyAt = at
 		}
-		if x, ok := syntax.Released(g.Expr).(*syntax.ColumnRef); ok && x.Apply == 0 {
+		if x, ok := syntax.InPlan(g.Expr).(*syntax.ColumnRef); ok && x.Apply == 0 {
 			f, err := c.resolve(x)
 			whole = whole || err == nil && f.builtin == builtinPartition
 		}
@@ -113,7 +113,7 @@ func (c *compiler) isPartitionKey(x syntax.Expr) bool {
 	if c.q.Input != nil {
 		return false
 	}
-	x = syntax.Released(x)
+	x = syntax.InPlan(x)
 	if t, ok := x.(*syntax.CastExpr); ok && t.Kind == windows.String {
 		return c.isPartitionKey(t.X)
 	}

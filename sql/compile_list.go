@@ -26,13 +26,13 @@ func (c *compiler) list(x *syntax.Call, name string) (code, error) {
 		a = windows.Aggregate{Kind: windows.Collect}
 	case "STRING_AGG":
 		a = windows.Aggregate{Kind: windows.Collect}
-		l, ok := syntax.Released(x.Args[1]).(*syntax.Literal)
+		l, ok := syntax.InPlan(x.Args[1]).(*syntax.Literal)
 		if !ok || l.Value.Kind() != windows.String {
 			return code{}, syntax.ErrorAt(x.Args[1].Position(), "a string such as ', '", "the separator of STRING_AGG is not a string literal")
 		}
 		value, separator = 0, l.Value.Str()
 	case "COLLECTTOP":
-		l, ok := syntax.Released(x.Args[0]).(*syntax.Literal)
+		l, ok := syntax.InPlan(x.Args[0]).(*syntax.Literal)
 		if !ok || l.Value.Kind() != windows.Bigint || l.Value.Bigint() < 1 || l.Value.Bigint() > windows.MaxListed {
 			return code{}, syntax.ErrorAt(x.Args[0].Position(), "an integer from 1 to "+decimal(windows.MaxListed), "CollectTop cannot return %s records", syntax.PrintExpr(x.Args[0]))
 		}
@@ -84,15 +84,13 @@ func (c *compiler) listArgument(x *syntax.Call, name string, of syntax.Expr, by 
 	}
 	c.q.needs |= NeedsArrival | NeedsPosition
 	newest, nulls := name == "LASTVALUE", len(by) > 0 && name != "COLLECT" && name != "STRING_AGG"
-	ofOperator := c.q.HasOperator()           // its rows know their records; stored lists of other rows have no such part
-	if ofOperator && c.q.readsOnlyWindows() { // a repair cannot know which partition has computed such a row
-		ofOperator = !c.follows(windows.Rules6, "in FIRST, LASTVALUE, TopOne and lists, the order of an earlier step's rows does not depend on partitions")
-	}
-	inOrder := c.follows(windows.Rules5, "FIRST, LASTVALUE, TopOne and lists keep the order of a record's events that have the same time")
+
+	// The rows of an operator know their records. But a repair cannot know which partition has computed the row of a window.
+	ofOperator := c.q.HasOperator() && !c.q.readsOnlyWindows()
 	applies := c.q.applies
 	orders := make([]listOrder, len(by))
 	for i := range by {
-		orders[i] = listOrder{desc: by[i].Desc, asText: castsToText(by[i].X), numbersFirst: c.ranksNumbersFirst(by[i])}
+		orders[i] = listOrder{desc: by[i].Desc, asText: castsToText(by[i].X)}
 	}
 	if len(by) > 0 {
 		c.q.reorder = append(c.q.reorder, make([]func([]windows.Value) bool, len(c.q.Args)-len(c.q.reorder))...)
@@ -109,7 +107,7 @@ func (c *compiler) listArgument(x *syntax.Call, name string, of syntax.Expr, by 
 			if !e.copies(&k) {
 				return windows.Value{}
 			}
-			entry = append(entry, orders[i].key(k, e.Legacy, &e.scratch))
+			entry = append(entry, orders[i].key(k, &e.scratch))
 		}
 		entry = append(entry, windows.DatetimeOf(e.Timestamp))
 		if e.envelope != nil {
@@ -117,9 +115,7 @@ func (c *compiler) listArgument(x *syntax.Call, name string, of syntax.Expr, by 
 		} else if ofOperator {
 			entry = append(entry, windows.BigintOf(int64(e.RowOrigin)), windows.BigintOf(e.RowOffset))
 		}
-		if inOrder {
-			entry = e.appendPlaceInRecord(entry, applies)
-		}
+		entry = e.appendPlaceInRecord(entry, applies)
 		if newest {
 			entry = append(entry[:0], reversed(&e.scratch, entry...))
 		}
@@ -150,48 +146,20 @@ func (e *Env) appendPlaceInRecord(entry []windows.Value, applies []apply) []wind
 }
 
 // listOrder is one expression of a list's ORDER BY.
-type listOrder struct{ desc, asText, numbersFirst bool }
+type listOrder struct{ desc, asText bool }
 
 // key returns what an entry has for a value of the expression. Numbers in quotes and times are
 // ordered as what they are, and 8.0 is no different from 8.
-func (o listOrder) key(v windows.Value, legacy bool, s *scratch) windows.Value {
-	if !legacy && !o.asText {
+func (o listOrder) key(v windows.Value, s *scratch) windows.Value {
+	if !o.asText {
 		v = windows.Ordering(&v)
 	}
-	if o.desc && o.numbersFirst {
+	if o.desc {
 		key := windows.AppendTuple(append(room(s, &s.bytes, 1+usualKey), windows.Tier(v.Kind())), v)
 		flipped(key[1:])
 		return windows.StringOf(aliasString(key))
 	}
-	if o.desc {
-		return reversed(s, v)
-	}
 	return windows.WholeAsBigint(v)
-}
-
-// reorder converts the keys of an entry that was made under Env.Legacy, and reports whether any
-// has changed.
-func reorder(entry []windows.Value, orders []listOrder) (changed bool) {
-	for i, o := range orders[:min(len(orders), len(entry))] {
-		v := entry[i]
-		if o.asText || v.Kind() != windows.String {
-			continue
-		}
-		if o.desc {
-			if !strings.HasPrefix(v.Str(), string([]byte{^stringKey})) {
-				continue
-			}
-			values, err := windows.DecodeTuple(flipped([]byte(v.Str())), nil)
-			if err != nil {
-				continue
-			}
-			v = values[0]
-		}
-		if k := windows.Ordering(&v); k.Kind() != windows.String {
-			entry[i], changed = o.key(k, false, &scratch{}), true
-		}
-	}
-	return changed
 }
 
 // usualKey is a number of bytes that suffices for the tuple of any number or time.

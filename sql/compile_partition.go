@@ -12,7 +12,7 @@ import (
 func (c *compiler) partitioned(s *syntax.Select) {
 	var keys []*Expr
 	for _, x := range s.From.Partition {
-		r, isColumn := syntax.Released(x).(*syntax.ColumnRef)
+		r, isColumn := syntax.InPlan(x).(*syntax.ColumnRef)
 		if isColumn = isColumn && r.Apply == 0; isColumn && c.q.Input == nil {
 			if f, err := c.resolve(r); err == nil && f.builtin == builtinPartition {
 				continue
@@ -20,13 +20,11 @@ func (c *compiler) partitioned(s *syntax.Select) {
 		}
 		if isColumn && c.q.Input != nil {
 			if _, err := c.inputColumn(r); err != nil { // such as PartitionId, which only records have
-				c.usesNew(idlePartitionKey)
 				continue
 			}
 		}
 		if len(s.Group) > 0 {
 			if _, isKey := c.groups[c.folded(x)]; !isKey && !c.isPartitionKey(x) {
-				c.usesNew(idlePartitionKey)
 				c.warn(x.Position(), "the PARTITION BY key "+syntax.Clip(syntax.PrintExpr(x))+" is not in GROUP BY, so it has no effect; add it to GROUP BY if you want one row for each of its values")
 			}
 			continue
@@ -37,8 +35,6 @@ func (c *compiler) partitioned(s *syntax.Select) {
 	}
 	c.q.rowKeys = keys
 }
-
-const idlePartitionKey = "PARTITION BY a column that is not selected or grouped by"
 
 // withoutMissingKeys drops the keys of PARTITION BY that a step does not select from a resolved
 // query that reads the step. Scripts for Azure repeat the clause in every step to keep the job
@@ -52,7 +48,6 @@ func (u *compilation) withoutMissingKeys(q, inner *syntax.Select, st *step) *syn
 		if _, err := selectedColumn(inner, r, st); err == nil {
 			return false
 		}
-		u.usesNew(idlePartitionKey)
 		u.warnings = append(u.warnings, syntax.WarningAt(r.Pos, "the step "+syntax.Clip(st.name)+" has no column "+syntax.Clip(r.Path[0])+", so this PARTITION BY key has no effect"))
 		return true
 	}

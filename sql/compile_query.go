@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/sql/syntax"
-	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/errkind"
 )
 
@@ -20,7 +19,6 @@ func (u *compilation) compile(s *syntax.Select, checking bool) *Query {
 	for _, x := range c.seen {
 		u.checked[x] = true
 	}
-	c.noteLegacy(s)
 	c.planColumns()
 	u.faults.join(c.faults)
 	c.q.meaning = meaningOf(c.meaning)
@@ -35,7 +33,7 @@ func (u *compilation) newCompiler(s *syntax.Select, checking bool) *compiler {
 		compilation: u,
 		q: &Query{
 			Source: s.From.Name, SourcePos: s.From.Pos, Into: defaultOutput, partitionKey: u.o.PartitionKey, partitionKeyAt: -1,
-			limits: limits{shares: 1, key: maxKey, finite: u.o.Finite}, Rules: u.o.Rules.OrNewest(),
+			limits: limits{shares: 1, key: maxKey, finite: u.o.Finite},
 		},
 		source: s.From, checking: checking, united: s.Parts > 0, branches: s.Branches,
 		fields: map[string]int{}, groups: map[string]int{}, busy: map[string]bool{}, meaning: map[string]bool{},
@@ -101,9 +99,6 @@ func (c *compiler) query(s *syntax.Select) {
 		q.Timestamp, q.TimeColumn = c.compileExpr(s.From.Timestamp), c.timeColumn(s.From.Timestamp)
 		c.inTimestamp = false
 		q.timeReadsTwin = q.ReadsTwin() // of the other clauses, only APPLY has been compiled
-		if len(s.From.Over) == 0 {
-			c.follows(windows.Rules5, "an event time that is ahead of its arrival does not advance the watermark")
-		}
 	}
 	for _, x := range s.From.Over {
 		q.Over = append(q.Over, c.compileExpr(x))

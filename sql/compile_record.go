@@ -9,8 +9,8 @@ import (
 
 // recordOr compiles an expression; where it is the record of the source, that is what * gives.
 func (c *compiler) recordOr(x syntax.Expr) (code, error) {
-	if y, ok := x.(*syntax.Corrected); ok && syntax.IsRecord(syntax.Released(y)) {
-		return c.corrected(y, c.recordOr)
+	if y, ok := syntax.AsSpelled(x); ok && syntax.IsRecord(syntax.InPlan(x)) {
+		return c.spelled(y, c.recordOr)
 	}
 	if !syntax.IsRecord(x) || c.windowed {
 		return c.expr(x)
@@ -75,7 +75,7 @@ func (c *compiler) columnOrRecord(x *syntax.ColumnRef, column code) (code, error
 	record, err := c.recordOr(&syntax.ColumnRef{Pos: x.Pos, Own: true})
 	c.meaning[c.folded(x)+" or the record"] = true
 	return varying(func(e *Env) windows.Value {
-		if v := column.eval(e); e.Legacy || !v.IsNull() {
+		if v := column.eval(e); !v.IsNull() {
 			return v
 		}
 		return record.eval(e)
@@ -100,21 +100,14 @@ func (c *compiler) record(x *syntax.RecordExpr) (code, error) {
 
 // joinedRecord makes a record of the values of some items. The value of a star gives its members.
 func joinedRecord(items []syntax.SelectItem, parts []code) code {
-	named := map[string]bool{}
-	for _, item := range items {
-		named[item.Alias] = named[item.Alias] || !item.Added
-	}
 	stars := slices.ContainsFunc(items, func(i syntax.SelectItem) bool { return i.Star })
 	return varying(func(e *Env) windows.Value {
-		if stars && len(items) == 1 && !e.Legacy {
+		if stars && len(items) == 1 {
 			return e.starRecord(parts[0].eval(e))
 		}
 		o := e.scratch.newObject(len(parts))
 		for i := range items {
 			item := &items[i]
-			if item.Added && e.Legacy {
-				continue
-			}
 			v := parts[i].eval(e)
 			if !stars {
 				o.Fields = append(o.Fields, windows.Field{Name: item.Alias, Value: v})
@@ -132,7 +125,7 @@ func joinedRecord(items []syntax.SelectItem, parts []code) code {
 			}
 			o.Fields = slices.Grow(o.Fields, len(fields))
 			for _, f := range fields { // as in a row, the leftmost column of a name counts
-				if e.Legacy && item.Star && named[f.Name] || !e.Legacy && hasMember(&left, f.Name) {
+				if hasMember(&left, f.Name) {
 					continue
 				}
 				o.Fields = append(o.Fields, f)
@@ -160,7 +153,7 @@ func wholeRecordOf(s *syntax.Select, x *syntax.ColumnRef) syntax.Expr {
 		return record
 	}
 	if len(s.Items) > 1 {
-		return syntax.Correct(x, record)
+		return syntax.Spell(record, x)
 	}
 	return x
 }

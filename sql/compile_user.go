@@ -91,7 +91,7 @@ func callsUserFunction(x syntax.Expr) (found bool) {
 func (c *compiler) userFunction(x *syntax.Call) (*UserFunction, error) {
 	_, name, _ := strings.Cut(x.Name, ".")
 	names := slices.Sorted(maps.Keys(c.o.Functions))
-	f := &UserFunction{Name: name, Aggregate: syntax.IsUserAggregate(x.Name), Actor: strings.HasPrefix(x.Name, syntax.ActorPrefix), Rules: c.o.Rules.OrNewest()}
+	f := &UserFunction{Name: name, Aggregate: syntax.IsUserAggregate(x.Name), Actor: strings.HasPrefix(x.Name, syntax.ActorPrefix)}
 	switch i := slices.IndexFunc(names, func(n string) bool { return syntax.EqualNames(n, name) }); {
 	case i >= 0:
 		f.Name, f.Code = names[i], c.o.Functions[names[i]]
@@ -102,9 +102,8 @@ func (c *compiler) userFunction(x *syntax.Call) (*UserFunction, error) {
 	case !slices.ContainsFunc(c.warnings, func(w syntax.Warning) bool { return w.Message == assumedFunction(f) }):
 		c.warnings = append(c.warnings, syntax.WarningAt(x.Pos, assumedFunction(f)))
 	}
-	c.usesNew("user functions")
 	if c.functionHashes[f.Name] == "" {
-		c.functionHashes[f.Name] = hashOf(f.Name+"\n"+f.Code) + c.featuresOf(f.Code)
+		c.functionHashes[f.Name] = hashOf(f.Name+"\n"+f.Code) + featuresOf(f.Code)
 		c.warnAboutCode(x.Pos, f)
 	}
 	f.Hash = c.functionHashes[f.Name]

@@ -24,16 +24,11 @@ func twinPathOf(path []string) []string {
 	return path[1:]
 }
 
-// hasDatedTags reports whether the script may use $tags.
-func (c *compiler) hasDatedTags() bool {
-	return !c.isExpression && c.o.Rules.OrNewest() >= windows.Rules7
-}
-
 func (c *compiler) tagsField(x *syntax.ColumnRef, path []string) (field, error) {
 	if c.inTimestamp {
 		return field{}, syntax.ErrorAt(x.Pos, "", "TIMESTAMP BY cannot read $tags, whose values depend on the event time; read $twin.tags instead")
 	}
-	return field{path: path}, c.requires(windows.Rules7, x.Pos, syntax.TagsText)
+	return field{path: path}, nil
 }
 
 // eventTimePlan tells apart the $tags columns of queries with different event times.

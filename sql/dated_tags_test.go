@@ -43,13 +43,6 @@ func TestEachQueryOfAScannerReadsTagsAtItsOwnEventTime(t *testing.T) {
 	}
 }
 
-func TestTagsAfterAnAliasStayAMemberUnderEarlierRules(t *testing.T) {
-	queries, err := Compile("SELECT d.$tags.a INTO o FROM devices d", Options{Rules: windows.Rules6})
-	if err != nil || queries[0].ReadsTwin() {
-		t.Errorf("a stored pipeline has another meaning: %v", err)
-	}
-}
-
 func TestTagsAreRefusedWhereTheyHaveNoTime(t *testing.T) {
 	for text, want := range map[string]string{
 		"SELECT 1 AS a INTO o FROM devices TIMESTAMP BY $tags.at": "TIMESTAMP BY cannot read $tags",
@@ -60,7 +53,7 @@ func TestTagsAreRefusedWhereTheyHaveNoTime(t *testing.T) {
 		}
 	}
 
-	if _, err := CompileExpression("$tags.a = 1", DevicesSource, AsCondition, 0); err == nil || !strings.Contains(err.Error(), "$twin.tags") {
+	if _, err := CompileExpression("$tags.a = 1", DevicesSource, AsCondition); err == nil || !strings.Contains(err.Error(), "$twin.tags") {
 		t.Errorf("an alarm's condition gives %v", err)
 	}
 }

@@ -11,14 +11,6 @@ func inRange(t windows.Tick) bool { return windows.MinTick <= t && t <= windows.
 // parseDatetime reads a text that is a time.
 func parseDatetime(s string) (windows.Tick, bool) { return windows.ParseTime(s) }
 
-// parseDatetime reads a text that is a time. The old rules require the separators of ISO 8601.
-func (e *Env) parseDatetime(s string) (windows.Tick, bool) {
-	if e.Legacy {
-		return windows.ParseExtendedTime(s)
-	}
-	return windows.ParseTime(s)
-}
-
 // addUnits is DATEADD: months and longer keep the day, or take the last of
 // the month. It reports false outside the range of datetime.
 func addUnits(u syntax.Unit, n int64, t windows.Tick) (windows.Tick, bool) {

@@ -45,7 +45,6 @@ func dedupOnReference(d syntax.DedupClause, name string) error {
 func (c *compiler) dedup(d syntax.DedupClause) {
 	within, err := spanTicks(d.Within, 1)
 	c.faults.add(err)
-	c.faults.add(c.requires(windows.Rules5, d.Pos, "DEDUPLICATE BY"))
 	plan := &Dedup{Within: within, Deferred: d.Deferred}
 	ofStep := func(x syntax.Expr) (syntax.Expr, bool) { return x, c.stepColumns[x] != "" }
 	for _, x := range d.Keys {

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-
-	"github.com/gemello/gemello/windows"
 )
 
 func TestDeduplicateIsPlacedOrRefused(t *testing.T) {
@@ -31,7 +29,6 @@ func TestDeduplicateIsPlacedOrRefused(t *testing.T) {
 		{"SELECT a.v FROM devices a JOIN devices b DEDUPLICATE BY b.deviceId, b.seq" + within + on, Options{}, "shuffles: true"},
 		{"SELECT s.name FROM devices d" + across + "JOIN sites s ON s.id = d.site", sites, "shuffles: true"},
 		{doubling + " SELECT v FROM s40", Options{}, "shuffles: true"},
-		{"SELECT v FROM devices" + local, Options{Rules: windows.Rules4}, "until all nodes are upgraded"},
 		{"SELECT v FROM devices DEDUPLICATE BY seq", Options{}, "WITHIN and a duration"},
 		{"SELECT v FROM devices DEDUPLICATE BY seq WITHIN Duration(second, 0)", Options{}, "zero or negative"},
 		{"SELECT v FROM devices TIMESTAMP BY t DEDUPLICATE BY System.Timestamp()" + within, Options{}, "use t instead"},

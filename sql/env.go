@@ -36,11 +36,6 @@ type Env struct {
 	Counts Counts
 	// Discarded is set when NULLIF or TRY_CAST turns a value into NULL. Only the caller clears it.
 	Discarded bool
-	// Legacy evaluates by windows.Rules1, the rules of the builds up to f558cfa9. It is set for a
-	// query that follows those rules, and for the replay of input that such a build has processed.
-	Legacy bool
-	// Limited applies the limits per record even under Legacy. Only such a replay runs without them.
-	Limited bool
 	// RowID, RowOrigin and RowOffset are those of the row that SetRow shows: see stage.Row.
 	RowID     uint64
 	RowOrigin int32

@@ -2,7 +2,6 @@ package sql
 
 import (
 	"cmp"
-	"errors"
 	"slices"
 	"strings"
 
@@ -35,11 +34,8 @@ type Expression struct {
 
 // CompileExpression compiles an expression over the records of a source, which is [DevicesSource]
 // or a topic. An error is an *Error.
-func CompileExpression(text, source string, role Role, rules windows.Rules) (*Expression, error) {
+func CompileExpression(text, source string, role Role) (*Expression, error) {
 	x, noted, fault := syntax.ParseExpr(text)
-	if tooNew, ok := errors.AsType[*syntax.Error](checkRules(&noted, &Options{Rules: rules})); ok {
-		return nil, tooNew
-	}
 	if fault == nil {
 		fault = cmp.Or(refuseState(x), refuseTags(x))
 	}
@@ -47,7 +43,7 @@ func CompileExpression(text, source string, role Role, rules windows.Rules) (*Ex
 		return nil, fault
 	}
 	s := &syntax.Select{Pos: syntax.Pos{Line: 1, Column: 1}, From: &syntax.SourceItem{Pos: syntax.Pos{Line: 1, Column: 1}, Name: source}, Items: []syntax.SelectItem{{Pos: x.Position(), Expr: x, Alias: "value"}}}
-	q, fault := compileAlone(*s, role, rules) // as a column, which has a type
+	q, fault := compileAlone(*s, role) // as a column, which has a type
 	if fault == nil {
 		fault = refuseType(x, q.outputs[0].kind, role)
 	}
@@ -57,7 +53,7 @@ func CompileExpression(text, source string, role Role, rules windows.Rules) (*Ex
 		} else {
 			s.From.Timestamp = x
 		}
-		q, fault = compileAlone(*s, role, rules)
+		q, fault = compileAlone(*s, role)
 	}
 	if fault != nil {
 		return nil, fault
@@ -127,9 +123,9 @@ func isArithmetic(x syntax.Expr) bool {
 }
 
 // compileAlone compiles one SELECT without steps, and returns its first fault.
-func compileAlone(s syntax.Select, role Role, rules windows.Rules) (*Query, *syntax.Error) {
-	u := newCompilation(&Options{PartitionKey: NoKey, Rules: rules})
-	u.numericTexts, u.isExpression, u.role = rules.OrNewest() >= windows.Rules5, true, role
+func compileAlone(s syntax.Select, role Role) (*Query, *syntax.Error) {
+	u := newCompilation(&Options{PartitionKey: NoKey})
+	u.isExpression, u.role = true, role
 	queries := u.output(&s, 0)
 	switch {
 	case u.tooComplex != nil:

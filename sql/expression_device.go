@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/sql/syntax"
-	"github.com/gemello/gemello/windows"
 )
 
 // ReadsMessage reports whether an expression needs more than the twin, the IDs of the sender, and the
@@ -29,7 +28,7 @@ func (x *Expression) ReadsSenderID() bool {
 
 // DeviceConditions returns those operands of a condition's outermost ANDs that need no message. If one of
 // them is not true for a device, the condition holds for none of the device's messages.
-func (x *Expression) DeviceConditions(rules windows.Rules) []*Expression {
+func (x *Expression) DeviceConditions() []*Expression {
 	if !x.ReadsMessage("") {
 		return []*Expression{x}
 	}
@@ -40,8 +39,8 @@ func (x *Expression) DeviceConditions(rules windows.Rules) []*Expression {
 	var list []*Expression
 	for _, operand := range []syntax.Expr{and.X, and.Y} {
 		s := syntax.Select{From: &syntax.SourceItem{Name: DevicesSource}, Where: operand}
-		if q, fault := compileAlone(s, AsCondition, rules); fault == nil {
-			list = append(list, (&Expression{q, operand}).DeviceConditions(rules)...)
+		if q, fault := compileAlone(s, AsCondition); fault == nil {
+			list = append(list, (&Expression{q, operand}).DeviceConditions()...)
 		}
 	}
 	return list
@@ -49,7 +48,7 @@ func (x *Expression) DeviceConditions(rules windows.Rules) []*Expression {
 
 // IsCopy reports whether an expression only passes on a member, which may be nested, or a constant.
 func (x *Expression) IsCopy() bool {
-	switch syntax.Released(x.parsed).(type) {
+	switch x.parsed.(type) {
 	case *syntax.ColumnRef, *syntax.Literal:
 		return true
 	}

@@ -28,7 +28,7 @@ func isHubColumn(path []string) bool {
 }
 
 func memberName(x syntax.Expr) string {
-	c, ok := syntax.Released(x).(*syntax.ColumnRef)
+	c, ok := x.(*syntax.ColumnRef)
 	switch {
 	case !ok:
 	case len(c.Path) == 2 && syntax.EqualNames(c.Path[0], "payload"):
@@ -50,7 +50,7 @@ type Interval struct {
 func (x *Expression) Intervals() []Interval { return intervals(x.parsed, false) }
 
 func intervals(x syntax.Expr, negated bool) []Interval {
-	switch x := syntax.Released(x).(type) {
+	switch x := x.(type) {
 	case *syntax.UnaryExpr:
 		if x.Op == "NOT" {
 			return intervals(x.X, !negated)
@@ -86,9 +86,9 @@ func intervals(x syntax.Expr, negated bool) []Interval {
 
 // constantOf returns the value of a number literal with any sign, or NaN.
 func constantOf(x syntax.Expr) float64 {
-	switch x := syntax.Released(x).(type) {
+	switch x := x.(type) {
 	case *syntax.Literal:
-		if v := windows.Unquoted(x.Value); isNumber(&v) {
+		if v := windows.Ordering(&x.Value); isNumber(&v) {
 			return asFloat(&v)
 		}
 	case *syntax.UnaryExpr:

@@ -13,10 +13,10 @@ import (
 // other than NULL. Such an expression is NULL only if no branch takes its operand.
 func (x *Expression) IsLookup() bool {
 	isConstant := func(x syntax.Expr) bool {
-		l, ok := syntax.Released(x).(*syntax.Literal)
+		l, ok := x.(*syntax.Literal)
 		return ok && !l.Value.IsNull()
 	}
-	c, ok := syntax.Released(x.parsed).(*syntax.CaseExpr)
+	c, ok := x.parsed.(*syntax.CaseExpr)
 	return ok && c.Operand != nil && c.Other == nil && !slices.ContainsFunc(c.Whens, func(w syntax.When) bool {
 		return !isConstant(w.Cond) || !isConstant(w.Then)
 	})

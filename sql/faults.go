@@ -105,8 +105,8 @@ func (c *compiler) explore(x syntax.Expr, first error) {
 func operands(x syntax.Expr) []syntax.Expr {
 	var list []syntax.Expr
 	switch x := x.(type) {
-	case *syntax.Corrected:
-		list = []syntax.Expr{x.Now}
+	case *syntax.Spelled:
+		list = []syntax.Expr{x.X}
 	case *syntax.MemberExpr:
 		list = []syntax.Expr{x.X}
 	case *syntax.RecordExpr:

@@ -174,8 +174,8 @@ func (t *timeConditions) of(x syntax.Expr, negated bool) Earliest {
 
 func (t *timeConditions) derive(x syntax.Expr, negated bool) Earliest {
 	switch x := x.(type) {
-	case *syntax.Corrected:
-		return t.of(x.Now, negated)
+	case *syntax.Spelled:
+		return t.of(x.X, negated)
 	case *syntax.IsNull:
 		return noTimeCondition()
 	case *syntax.UnaryExpr:
@@ -273,11 +273,13 @@ func (t *timeConditions) use(x syntax.Expr) timeUse {
 	if ok {
 		return u
 	}
-	switch x := x.(type) {
-	case *syntax.Corrected: // compiling its old reading would make true a field
-		u = t.use(x.Now)
+	if s, ok := syntax.AsSpelled(x); ok { // its spelling has columns that nobody has meant
+		u = t.use(s.X)
 		t.uses[x] = u
 		return u
+	}
+
+	switch x := x.(type) {
 	case *syntax.Literal:
 		_, u.timed = timeIn(x.Value)
 	case *syntax.ColumnRef:

@@ -15,8 +15,7 @@ type function struct {
 	name     string // in the spelling of the documents
 	min, max int    // number of arguments; max < 0: any
 	nulls    bool
-	numeric  bool          // all arguments are numbers, so that numbers in quotes are cast
-	since    windows.Rules // the first version of the rules that has the function, or 0 for all
+	numeric  bool // all arguments are numbers, so that numbers in quotes are cast
 	eval     func(e *Env, expr fmt.Stringer, args []windows.Value) windows.Value
 }
 
@@ -40,7 +39,7 @@ func functionOf(name string) *function {
 
 // unquoted returns the number that a text is, and any other value unchanged.
 func (e *Env) unquoted(v windows.Value) windows.Value {
-	if v.Kind() == windows.String && !e.Legacy && e.read(&v) {
+	if v.Kind() == windows.String && e.read(&v) {
 		if n, ok := parseNumber(v.Str()); ok {
 			return n
 		}
@@ -92,7 +91,7 @@ func (e *Env) datetime(expr fmt.Stringer, v *windows.Value) (windows.Tick, bool)
 		if !e.read(v) {
 			return 0, false
 		}
-		if t, ok := e.parseDatetime(v.Str()); ok {
+		if t, ok := parseDatetime(v.Str()); ok {
 			return t, true
 		}
 		e.fail(expr, *v, "the string is not a datetime in ISO 8601 format")

@@ -16,16 +16,16 @@ import (
 
 // everydayFunctions have the names and the meaning that PostgreSQL gives them.
 var everydayFunctions = []function{
-	{name: "LENGTH", min: 1, max: 1, since: windows.Rules5, eval: text1(func(_ *Env, s string) windows.Value {
+	{name: "LENGTH", min: 1, max: 1, eval: text1(func(_ *Env, s string) windows.Value {
 		return windows.BigintOf(int64(utf8.RuneCountInString(s)))
 	})},
-	{name: "SPLIT_PART", min: 3, max: 3, since: windows.Rules5, eval: splitPart},
-	{name: "LPAD", min: 2, max: 3, since: windows.Rules5, eval: padding(true)},
-	{name: "RPAD", min: 2, max: 3, since: windows.Rules5, eval: padding(false)},
-	{name: "GREATEST", min: 1, max: -1, nulls: true, since: windows.Rules5, eval: outermost(1)},
-	{name: "LEAST", min: 1, max: -1, nulls: true, since: windows.Rules5, eval: outermost(-1)},
-	{name: "TRUNC", min: 1, max: 2, numeric: true, since: windows.Rules5, eval: decimals(math.Trunc)},
-	{name: "WIDTH_BUCKET", min: 4, max: 4, numeric: true, since: windows.Rules5, eval: widthBucket},
+	{name: "SPLIT_PART", min: 3, max: 3, eval: splitPart},
+	{name: "LPAD", min: 2, max: 3, eval: padding(true)},
+	{name: "RPAD", min: 2, max: 3, eval: padding(false)},
+	{name: "GREATEST", min: 1, max: -1, nulls: true, eval: outermost(1)},
+	{name: "LEAST", min: 1, max: -1, nulls: true, eval: outermost(-1)},
+	{name: "TRUNC", min: 1, max: 2, numeric: true, eval: decimals(math.Trunc)},
+	{name: "WIDTH_BUCKET", min: 4, max: 4, numeric: true, eval: widthBucket},
 }
 
 // The names of the calls that a binder puts in for PostgreSQL's dialect.

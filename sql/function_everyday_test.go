@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/sql/syntax"
-	"github.com/gemello/gemello/windows"
 )
 
 // everydayExpressions are valid in pipelines too. i is 7.
@@ -51,9 +50,6 @@ func TestEverydaySQLSurvivesPrintingAndWaitsForTheUpgrade(t *testing.T) {
 		if again, err := Compile(queries[0].String(), Options{}); err != nil || again[0].String() != queries[0].String() {
 			t.Errorf("%s is printed as %s, which means something else: %v", text, queries[0], err)
 		}
-		if _, err := Compile(text, Options{Rules: windows.Rules4}); err == nil || !strings.Contains(err.Error(), "finish the upgrade") {
-			t.Errorf("%s under the released rules: %v", text, err)
-		}
 	}
 }
 
@@ -85,8 +81,8 @@ func TestTheParserKnowsEachEverydayFunction(t *testing.T) {
 		if errs != nil {
 			t.Fatalf("%s: %v", text, errs)
 		}
-		if c, ok := s.Statements[0].Queries[0].Items[0].Expr.(*syntax.Call); !ok || c.Name != f.name || s.Everyday == nil {
-			t.Errorf("%s is not read as a call that needs version 5 of the rules", text)
+		if c, ok := s.Statements[0].Queries[0].Items[0].Expr.(*syntax.Call); !ok || c.Name != f.name || !s.Borrows {
+			t.Errorf("%s is not read as a call from another dialect", text)
 		}
 	}
 }

@@ -74,25 +74,10 @@ const (
 	exportedShapes            // also those of geo.FromExtendedWKT and geo.FromLooseGeoJSON
 )
 
-// shapeForms returns the spellings that a geospatial function of two shapes reads.
-func (c *compiler) shapeForms(x *syntax.Call, args []code) shapeForms {
-	for i, arg := range args {
-		f, isCall := x.Args[i].(*syntax.Call)
-		plain := isCall && isGeoFunction(functionName(f.Name)) || constantShape(arg, plainShapes) != nil
-		if !plain && !c.follows(windows.Rules4, "geospatial functions read shapes with Z or M values, an SRID or a single ring") {
-			return plainShapes
-		}
-	}
-	if c.o.Rules.OrNewest() < windows.Rules4 {
-		return plainShapes // all calls share the shapes of a join
-	}
-	return exportedShapes
-}
-
 // constantShape returns the shape of a constant argument, or nil.
-func constantShape(arg code, forms shapeForms) (s *geo.Shape) {
+func constantShape(arg code) (s *geo.Shape) {
 	if arg.constant() {
-		s, _ = (&Env{query: &Query{limits: limits{shares: 1}}}).readShape(arg.value(), forms)
+		s, _ = (&Env{query: &Query{limits: limits{shares: 1}}}).readShape(arg.value(), exportedShapes)
 	}
 	return s
 }
@@ -141,8 +126,7 @@ func (c *compiler) relation(x *syntax.Call, name string) (code, error) {
 	if err != nil {
 		return code{}, err
 	}
-	forms := c.shapeForms(x, args)
-	first, second, holds := c.shapeOf(x, 0, args[0], forms), c.shapeOf(x, 1, args[1], forms), relations[name]
+	first, second, holds := c.shapeOf(x, 0, args[0]), c.shapeOf(x, 1, args[1]), relations[name]
 	return fold(func(e *Env) windows.Value {
 		a, b := first(e), second(e)
 		if a == nil || b == nil || !e.spend(nodeWork) {
@@ -167,9 +151,9 @@ func (c *compiler) relation(x *syntax.Call, name string) (code, error) {
 
 // shapeOf returns the function that reads an argument of a call as a shape. A constant is read only
 // once, and a column of reference data once for each version.
-func (c *compiler) shapeOf(x *syntax.Call, i int, arg code, forms shapeForms) func(*Env) *geo.Shape {
-	read := func(e *Env) *geo.Shape { return e.shape(x, arg.eval(e), forms) }
-	if s := constantShape(arg, forms); s != nil {
+func (c *compiler) shapeOf(x *syntax.Call, i int, arg code) func(*Env) *geo.Shape {
+	read := func(e *Env) *geo.Shape { return e.shape(x, arg.eval(e), exportedShapes) }
+	if s := constantShape(arg); s != nil {
 		return func(*Env) *geo.Shape { return s }
 	}
 	for _, j := range c.tableJoins {
@@ -177,7 +161,7 @@ func (c *compiler) shapeOf(x *syntax.Call, i int, arg code, forms shapeForms) fu
 			continue
 		}
 		at, slot := slices.Index(c.applies, j.number), len(j.shapes)
-		j.shapes, j.forms = append(j.shapes, c.expression(x.Args[i], arg)), forms
+		j.shapes = append(j.shapes, c.expression(x.Args[i], arg))
 		return func(e *Env) *geo.Shape {
 			if at < len(e.joins) { // not while a table is being indexed
 				if s := &e.joins[at]; s.row >= 0 && s.shapes[slot][s.row] != nil {
@@ -191,16 +175,16 @@ func (c *compiler) shapeOf(x *syntax.Call, i int, arg code, forms shapeForms) fu
 }
 
 // shapes returns the value of an expression for each row as a shape, or nil where it is none.
-func (t *Table) shapes(at int, x *Expr, forms shapeForms) []*geo.Shape {
+func (t *Table) shapes(at int, x *Expr) []*geo.Shape {
 	list := make([]*geo.Shape, len(t.rows))
-	t.eachRow(at, func(env *Env, row int) { list[row], _ = env.readShape(x.Eval(env), forms) })
+	t.eachRow(at, func(env *Env, row int) { list[row], _ = env.readShape(x.Eval(env), exportedShapes) })
 	return list
 }
 
 // nearRows returns the rows whose shapes may meet the shape that x gives for the record.
-func (e *Env) nearRows(scratch []int32, tree *geo.Index, x *Expr, forms shapeForms) []int32 {
+func (e *Env) nearRows(scratch []int32, tree *geo.Index, x *Expr) []int32 {
 	v := x.Eval(e)
-	s, err := e.readShape(v, forms)
+	s, err := e.readShape(v, exportedShapes)
 	if err != nil {
 		e.refuseAs(errkind.Of(err), x.text, err.Error())
 	}

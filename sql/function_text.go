@@ -90,7 +90,7 @@ var textFunctions = []function{
 		return e.repeat(expr, " ", n)
 	}},
 	{name: "CHARINDEX", min: 2, max: 3, eval: charindex},
-	{name: "SPLIT", min: 2, max: 2, since: windows.Rules5, eval: splitText},
+	{name: "SPLIT", min: 2, max: 2, eval: splitText},
 }
 
 func text1(f func(e *Env, s string) windows.Value) func(*Env, fmt.Stringer, []windows.Value) windows.Value {

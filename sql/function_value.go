@@ -6,7 +6,6 @@ import (
 	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/errkind"
 )
 
 var valueFunctions = []function{
@@ -39,9 +38,9 @@ var valueFunctions = []function{
 		}
 		return property(a[0].Record(), name)
 	}},
-	{name: "JSON_PARSE", min: 1, max: 1, eval: func(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
+	{name: "JSON_PARSE", min: 1, max: 1, eval: func(e *Env, _ fmt.Stringer, a []windows.Value) windows.Value {
 		if a[0].Kind() != windows.String {
-			return e.noJSON(errkind.Other, expr, &a[0], "expected a string, but the value has the type "+a[0].Kind().String())
+			return windows.Value{}
 		}
 		if !e.spend(len(a[0].Str()) * parseWork) {
 			return windows.Value{}
@@ -53,16 +52,8 @@ var valueFunctions = []function{
 			e.Counts.Overflows += t.Overflows
 			return v
 		}
-		return e.noJSON(errkind.InvalidText, expr, &a[0], "the string is not valid JSON")
+		return windows.Value{}
 	}},
-}
-
-// noJSON is what JSON_PARSE gives for a value that it can't read: NULL, and the row is kept.
-func (e *Env) noJSON(kind errkind.Kind, x fmt.Stringer, v *windows.Value, reason string) windows.Value {
-	if e.Legacy {
-		return e.failAs(kind, x, *v, reason)
-	}
-	return windows.Value{}
 }
 
 // property finds a member by its exact name, else by one in another case, of

@@ -45,27 +45,23 @@ func TestHabitsOfOtherDialectsGetAWarning(t *testing.T) {
 			t.Errorf("%s has the warnings %v, want %q", c.script, got, c.want)
 		}
 	}
-	if x, err := CompileExpression("v ^ 2 > 9", "s", AsCondition, 0); err != nil || len(x.Query.Warnings) != 1 {
+	if x, err := CompileExpression("v ^ 2 > 9", "s", AsCondition); err != nil || len(x.Query.Warnings) != 1 {
 		t.Errorf("an expression with ^ has no warning: %v", err)
 	}
 }
 
 func TestAnExpressionOrdersNumbersInStringsByValue(t *testing.T) {
 	for _, c := range []struct {
-		rules            windows.Rules
 		text             string
 		want, wantRemark bool
 	}{
-		{windows.Rules5, "low < mid AND high > mid AND low <= mid AND high >= mid AND mid BETWEEN low AND high", true, false},
-		{windows.Rules5, "mid = '30.0'", false, false},
-		{windows.Rules5, "CAST(low AS nvarchar(max)) > mid AND word > 'a'", true, false},
-		{windows.Rules5, "version < '2.0'", true, true},
-		{windows.Rules5, "mid < 'A'", true, false},
-		{windows.Rules4, "word > mid", true, false},
-		{windows.Rules4, "word > '30'", true, true},
-		{windows.Rules4, "low > mid", true, true},
+		{"low < mid AND high > mid AND low <= mid AND high >= mid AND mid BETWEEN low AND high", true, false},
+		{"mid = '30.0'", false, false},
+		{"CAST(low AS nvarchar(max)) > mid AND word > 'a'", true, false},
+		{"version < '2.0'", true, true},
+		{"mid < 'A'", true, false},
 	} {
-		x, err := CompileExpression(c.text, "s", AsCondition, c.rules)
+		x, err := CompileExpression(c.text, "s", AsCondition)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -75,7 +71,7 @@ func TestAnExpressionOrdersNumbersInStringsByValue(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got, known := x.Truth(s.Env(0)); !known || got != c.want || remarked != c.wantRemark {
-			t.Errorf("%s under version %d: value %t, known %t, remark %t", c.text, c.rules, got, known, remarked)
+			t.Errorf("%s: value %t, known %t, remark %t", c.text, got, known, remarked)
 		}
 	}
 }
@@ -83,7 +79,7 @@ func TestAnExpressionOrdersNumbersInStringsByValue(t *testing.T) {
 func TestAnExpressionDoesNotOrderAWordAndANumber(t *testing.T) {
 	payload := `{"mid":"30","word":"unavailable","empty":"","long":"` + strings.Repeat("error ", 20) + `"}`
 	for _, text := range []string{"word > mid", "mid <= word", "word > '30'", "empty < mid", "long > mid", "word NOT BETWEEN '1' AND mid"} {
-		x, err := CompileExpression(text, "s", AsCondition, windows.Rules5)
+		x, err := CompileExpression(text, "s", AsCondition)
 		if err != nil {
 			t.Fatal(err)
 		}

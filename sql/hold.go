@@ -66,9 +66,6 @@ func needsHold(kind windows.AggregateKind) bool { return kind.Held() && kind != 
 // hold compiles HOLD, after the query's window.
 func (c *compiler) hold(s *syntax.Select, w *syntax.WindowDef) error {
 	q, at := c.q, s.Hold.Pos
-	if err := c.requires(windows.Rules5, at, "HOLD"); err != nil {
-		return err
-	}
 	valid, err := spanTicks(s.Hold.Span, 1)
 	hops := (valid + q.Window.Hop - 1) / q.Window.Hop
 	switch {
@@ -99,7 +96,7 @@ func (c *compiler) heldAggregate(x *syntax.Call, kind windows.AggregateKind) (co
 	case windows.Increase:
 		err = c.counterArguments(x, &a)
 	case windows.Integral:
-		a.Unit, err = c.integralUnit(x)
+		a.Unit, err = integralUnit(x)
 	}
 	if err != nil {
 		return code{}, err

@@ -14,20 +14,9 @@ const (
 
 // counterArguments reads the arguments of INCREASE after the counter.
 func (c *compiler) counterArguments(x *syntax.Call, a *windows.Aggregate) (err error) {
-	a.SkipsGlitches = c.follows(windows.Rules7, "INCREASE skips glitches, never counts a drop as a negative step, and is NULL in a window without readings")
-	if hold, ok := c.q.Operator.(Hold); ok && a.SkipsGlitches {
+	if hold, ok := c.q.Operator.(Hold); ok {
 		hold.Lookback = windows.CounterLookback(hold.Valid)
 		c.q.Operator = hold
-	}
-
-	switch {
-	case len(x.Args) > modulusAt:
-		err = c.requires(windows.Rules7, x.Pos, "a named argument of INCREASE")
-	case len(x.Args) > largestStepAt:
-		err = c.requires(windows.Rules6, x.Pos, "the second argument of INCREASE")
-	}
-	if err != nil {
-		return err
 	}
 
 	a.LargestStep, err = positiveArgument(x, largestStepAt, "largest step", "INCREASE(energy, 10)")
@@ -79,11 +68,7 @@ func positiveArgument(x *syntax.Call, at int, name, example string) (float64, er
 }
 
 // integralUnit reads the second argument of INTEGRAL.
-func (c *compiler) integralUnit(x *syntax.Call) (windows.Tick, error) {
-	if err := c.requires(windows.Rules7, x.Pos, "INTEGRAL"); err != nil {
-		return 0, err
-	}
-
+func integralUnit(x *syntax.Call) (windows.Tick, error) {
 	if l := constantArgument(x, 1); l != nil && l.Value.Kind() == windows.String {
 		if unit := syntax.UnitOf(l.Value.Str()); unit.OfWindow() {
 			return unit.Fixed(), nil

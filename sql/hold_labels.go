@@ -81,8 +81,7 @@ func (u *compilation) splitLabels(q *syntax.Select, all []syntax.Expr) (keys, la
 		}
 	}
 
-	const change = "the groups of one meter that differ only in its twin, its tags, the time or reference data share one series of readings"
-	if len(labels) == 0 || !u.follows(windows.Rules7, change) {
+	if len(labels) == 0 {
 		return all, nil
 	}
 	return keys, labels

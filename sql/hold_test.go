@@ -30,9 +30,6 @@ func TestHoldIsChecked(t *testing.T) {
 			t.Errorf("%s: got %v, want %s", text, err, want)
 		}
 	}
-	if _, err := Compile(count+heldHourly, Options{Rules: windows.Rules4}); !strings.Contains(fmt.Sprint(err), "until all nodes are upgraded") {
-		t.Errorf("with older rules: %v", err)
-	}
 }
 
 func TestGroupsThatMixDevicesAreRefusedWithAQueryThatCompiles(t *testing.T) {
@@ -121,35 +118,15 @@ func TestKeysThatOnlyLabelTheReadingsOfAMeter(t *testing.T) {
 		lag + "GROUP BY deviceId, tenant, before":                                       0b010,
 		sites + "GROUP BY site":                                                         0,
 	} {
-		for rules, want := range map[windows.Rules]uint64{windows.Rules7: want, windows.Rules6: 0} {
+		for wholeKeys, want := range map[bool]uint64{false: want, true: 0} {
 			script := "SELECT INCREASE(e) FROM " + text + "," + heldHourly
-			if rules == windows.Rules6 {
-				script = strings.ReplaceAll(script, "$tags", "$twin.tags")
-			}
-			queries, err := Compile(script, Options{References: []string{"ref"}, Rules: rules})
+			queries, err := Compile(script, Options{References: []string{"ref"}, WholeKeys: wholeKeys})
 			if err != nil {
 				t.Fatalf("%s: %v", text, err)
 			}
 			if got := queries[0].Operator.(Hold).Labels; got != want {
-				t.Errorf("%s, rules %d: got the labels %b, want %b", text, rules, got, want)
+				t.Errorf("%s, whole keys %t: got the labels %b, want %b", text, wholeKeys, got, want)
 			}
-		}
-	}
-}
-
-func TestAStoredCounterKeepsItsRule(t *testing.T) {
-	queries, err := Compile("SELECT INCREASE(e) FROM devices GROUP BY deviceId,"+heldHourly, Options{Rules: windows.Rules6})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if q := queries[0]; q.Aggregates[0].SkipsGlitches || q.Reach() != 3*windows.Hour || len(q.NewerRules) != 1 {
-		t.Errorf("got %+v with the reach %v and the changes %q", q.Aggregates, q.Reach(), q.NewerRules)
-	}
-
-	for _, call := range []string{"INCREASE(e, modulus => 10)", "INTEGRAL(e, hour)"} {
-		_, err := Compile("SELECT "+call+" FROM devices GROUP BY deviceId,"+heldHourly, Options{Rules: windows.Rules6})
-		if !strings.Contains(fmt.Sprint(err), "until all nodes are upgraded") {
-			t.Errorf("%s: %v", call, err)
 		}
 	}
 }

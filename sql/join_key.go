@@ -45,7 +45,7 @@ func unqualified(s *syntax.SourceItem, x *syntax.ColumnRef) []string {
 
 // isTimeIn reports whether an expression of a query is a datetime or the column of TIMESTAMP BY.
 func isTimeIn(q *syntax.Select, x syntax.Expr) bool {
-	switch x := syntax.Released(x).(type) {
+	switch x := syntax.InPlan(x).(type) {
 	case *syntax.CastExpr:
 		return x.Kind == windows.Datetime
 	case *syntax.Call:
@@ -59,8 +59,13 @@ func isTimeIn(q *syntax.Select, x syntax.Expr) bool {
 		if q.Input != nil {
 			return selectsTime(q.Input, x.Path)
 		}
-		by, ok := syntax.Released(q.From.Timestamp).(*syntax.ColumnRef)
-		return ok && x.Apply == 0 && slices.EqualFunc(unqualified(q.From, by), unqualified(q.From, x), syntax.EqualNames)
+		by, ok := syntax.InPlan(q.From.Timestamp).(*syntax.ColumnRef)
+		if !ok || x.Apply > 0 {
+			return false
+		}
+
+		onlyOneIsMember := len(by.Path) == len(x.Path) && by.Bracketed != x.Bracketed // as with a.$time and a.[$time]
+		return !onlyOneIsMember && slices.EqualFunc(unqualified(q.From, by), unqualified(q.From, x), syntax.EqualNames)
 	}
 	return false
 }

@@ -22,7 +22,7 @@ func (u *compilation) matchesTimes(operands ...syntax.Expr) bool {
 	if castsToText(operands...) || slices.ContainsFunc(operands, isDeviceID) || !slices.ContainsFunc(operands, mayBeTimeText) {
 		return false
 	}
-	return u.follows(windows.Rules4, "join keys match if they are two spellings of one time")
+	return true
 }
 
 // timeKeys returns [Join.TimeKeys] for the node of a join.

@@ -147,7 +147,7 @@ func (s *joinScope) items(q *syntax.Select) (items []syntax.SelectItem) {
 		case len(item.Qualifier) == 1 && s.source(item.Qualifier[0]) != nil:
 			items = append(items, s.source(item.Qualifier[0]).columns(item.Pos, taken)...)
 		default:
-			items = append(items, syntax.SelectItem{Pos: item.Pos, Star: true, Expr: s.qualified(&syntax.ColumnRef{Pos: item.Pos, Path: item.Qualifier}, nil)})
+			items = append(items, syntax.SelectItem{Pos: item.Pos, Star: true, Expr: s.qualified(item.QualifierColumn(), nil)})
 		}
 	}
 	return items
@@ -235,7 +235,7 @@ func (s *joinScope) column(x *syntax.ColumnRef) syntax.Expr {
 	}
 	owners := s.owners(x.Path[0], true)
 	if s.source(x.Path[0]) != nil && (len(x.Path) > 1 || len(owners) == 0) {
-		return &syntax.ColumnRef{Pos: x.Pos, Path: x.Path}
+		return &syntax.ColumnRef{Pos: x.Pos, Path: x.Path, Bracketed: x.Bracketed}
 	}
 	if len(owners) == 0 {
 		owners = s.owners(x.Path[0], false)

@@ -95,12 +95,6 @@ func (q *Query) refuseKey(e *Env) {
 	e.refuse("GROUP BY", "the group key exceeds the limit of "+decimal(q.limits.key)+" bytes for this window; group by shorter values")
 }
 
-// Bounded reports whether the limits apply. The builds before them had none, and what they put
-// into windows must be put there again in a replay. Queries without state have no such need.
-func (e *Env) Bounded() bool {
-	return !e.Legacy || e.Limited || e.query == nil || e.query.Window == nil && e.query.Input == nil
-}
-
 // ResetWork gives a new allowance of work to an environment that sees rows of its query's input.
 // All rows that come from one result of a window share an allowance, however APPLYs multiply them.
 func (e *Env) ResetWork() { e.work = 0 }
@@ -132,7 +126,7 @@ func (e *Env) exhausted() bool {
 	if e.envelope != nil && e.envelope.Share > 0 {
 		allowed = int(float64(allowed) * e.envelope.Share)
 	}
-	return e.work > max(allowed, leastWork) && e.Bounded()
+	return e.work > max(allowed, leastWork)
 }
 
 // read spends the work of looking at a value once, without going into its members.
@@ -155,7 +149,7 @@ func (e *Env) copies(v *windows.Value) bool {
 	if !e.spend(size * textWork) {
 		return false
 	}
-	if size > maxValue && e.Bounded() {
+	if size > maxValue {
 		e.refuseAs(errkind.LimitExceeded, "the query",
 			"a value is larger than the limit of "+mebibytes(maxValue)+", or is nested more than "+decimal(maxNestedIn)+" levels deep")
 		return false
@@ -165,9 +159,6 @@ func (e *Env) copies(v *windows.Value) bool {
 
 // tooLong is the result of a function whose text would be longer than maxString.
 func (e *Env) tooLong(x fmt.Stringer) windows.Value {
-	if e.Legacy {
-		return e.overflow()
-	}
 	return e.failAs(errkind.LimitExceeded, x, windows.Value{}, "the resulting string would be longer than the limit of "+mebibytes(maxString))
 }
 

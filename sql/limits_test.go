@@ -47,7 +47,7 @@ func TestStepsCostInProportionToTheirText(t *testing.T) {
 					t.Errorf("%s: the explanation has %d bytes", c.item, len(q.Explain()))
 				}
 			})
-			if got := outcome(t, script, false, `{"a":1000,"t":"x"}`); steps == 150 && got != c.want {
+			if got := outcome(t, script, `{"a":1000,"t":"x"}`); steps == 150 && got != c.want {
 				t.Errorf("%s, %s: %s, want %s", c.first, c.item, got, c.want)
 			}
 		}
@@ -115,14 +115,14 @@ func TestTheWorkOfARecordIsBounded(t *testing.T) {
 		"SELECT COUNT(*) AS n FROM s GROUP BY Hopping(Duration(day, 7), Hop(microsecond, 1))",
 	} {
 		var got string
-		if n := allocated(func() { got = outcome(t, script, false, payload) }); n > 400<<20 {
+		if n := allocated(func() { got = outcome(t, script, payload) }); n > 400<<20 {
 			t.Errorf("%.80s takes %d bytes", script, n)
 		}
 		if got == "" || strings.Trim(got, "! ") != "" {
 			t.Errorf("%.80s gives %.80s, want a dead letter", script, got)
 		}
 	}
-	if got := outcome(t, "SELECT COUNT(*) AS n FROM s"+apply+"x WHERE REGEXMATCH(CONCAT('v', x.ArrayValue), '^v[0-9]+$') > 0 GROUP BY"+byMinute, false, payload); got != `{"n":5000}` {
+	if got := outcome(t, "SELECT COUNT(*) AS n FROM s"+apply+"x WHERE REGEXMATCH(CONCAT('v', x.ArrayValue), '^v[0-9]+$') > 0 GROUP BY"+byMinute, payload); got != `{"n":5000}` {
 		t.Errorf("an ordinary APPLY gives %s", got)
 	}
 }

@@ -86,7 +86,7 @@ func (t *tracer) ofPlace(parts []*syntax.Select, place int) (first trace) {
 
 // of traces an expression of a query.
 func (t *tracer) of(x syntax.Expr, q *syntax.Select) trace {
-	switch x := syntax.Released(x).(type) {
+	switch x := x.(type) {
 	case *syntax.ColumnRef:
 		return t.ofPath(x.Path, q)
 	case *syntax.CastExpr:

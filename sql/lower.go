@@ -40,7 +40,6 @@ func (u *compilation) lowerRowsOfStep(q *syntax.Select, st *step) (*syntax.Selec
 	if err != nil {
 		return nil, err
 	}
-	u.usesNew("a window or APPLY over this kind of step")
 	// The APPLYs come after the operator, or the carrier would have the same problem.
 	plain := *q
 	plain.Applies = nil

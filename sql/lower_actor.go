@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/sql/syntax"
-	"github.com/gemello/gemello/windows"
 )
 
 // lowerActor turns the step that actorSource has made into a carrier, an [Actor] and a SELECT of the
@@ -51,7 +50,7 @@ func (u *compilation) passesTime(q *syntax.Select, st *step) bool {
 		wanted = wanted || (syntax.EqualNames(name, q.Actor) && strings.Contains(code, syntax.MeasuredText))
 	}
 	if !wanted || st == nil {
-		return wanted && u.follows(windows.Rules6, "an actor gets the time of measurement as row.$time")
+		return wanted
 	}
 	if !strings.Contains(st.columns(), syntax.MeasuredText) && !slices.ContainsFunc(st.queries, followsActor) {
 		u.warnings = append(u.warnings, syntax.WarningAt(q.Pos, "row.$time is undefined in the actor "+syntax.Clip(q.Actor)+
@@ -76,7 +75,7 @@ func (u *compilation) admitActor(q *syntax.Select) error {
 		return syntax.ErrorAt(q.Pos, "", "the script has more than %d actors; split it into several pipelines", maxActors)
 	}
 	u.actors[id] = q.Pos
-	return u.requires(windows.Rules5, q.Pos, "an actor")
+	return nil
 }
 
 // actor plans the operator of the node that is being compiled, and decides where it runs.

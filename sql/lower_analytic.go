@@ -33,7 +33,6 @@ func (u *compilation) lowerAnalytic(q *syntax.Select, _ *step) (*syntax.Select, 
 	if len(calls) == 0 {
 		return q, nil
 	}
-	u.usesNew(analyticName(calls[0]))
 	calls, before := u.firstAnalytic(q, calls)
 	c := u.carrier(q, "")
 	c.query.Applies = q.Applies[:before]
@@ -47,7 +46,6 @@ func (u *compilation) lowerAnalytic(q *syntax.Select, _ *step) (*syntax.Select, 
 	columns := map[string]string{} // of the results, by the identities of the calls
 	for _, x := range calls {
 		a, _ := u.analyticCall(x, c.add) // the call is valid
-		a.Robust = a.Kind == AnalyticSpikeAndDip && u.follows(windows.Rules4, "AnomalyDetection_SpikeAndDip finds spikes after an extreme value")
 		plan.Calls, names = append(plan.Calls, a), append(names, c.name(a.Text))
 		columns[identityIn(q, x)] = names[len(names)-1]
 	}

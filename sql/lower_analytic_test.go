@@ -74,8 +74,8 @@ func TestAnalyticCallsShareOperatorsAndAvoidShuffles(t *testing.T) {
 				got = append(got, fmt.Sprint(len(a.Calls), map[bool]string{false: " in place", true: " shuffled"}[n.Exchange]))
 			}
 		}
-		if strings.Join(got, ", ") != c.want || queries[0].NewFeature != "LAG" {
-			t.Errorf("%s: got %q and the feature %q, want %s", c.items, got, queries[0].NewFeature, c.want)
+		if strings.Join(got, ", ") != c.want {
+			t.Errorf("%s: got %q, want %s", c.items, got, c.want)
 		}
 	}
 }

@@ -47,7 +47,6 @@ func (u *compilation) joinsStreams(q *syntax.Select) (streams bool) {
 // The carriers keep the columns as the user wrote them, with their aliases. Expanding a carrier
 // therefore deals with steps, unions, reference data and analytic functions.
 func (u *compilation) lowerJoins(typed *syntax.Select) ([]*syntax.Select, error) {
-	u.usesNew("JOIN")
 	q, err := u.namedSources(typed)
 	if err != nil {
 		return nil, err

@@ -42,10 +42,6 @@ type matchLowering struct {
 
 // lowerMatch expands the query that parser.matchRecognize has made.
 func (u *compilation) lowerMatch(typed *syntax.Select) ([]*syntax.Select, error) {
-	u.usesNew("MATCH_RECOGNIZE")
-	if err := u.requires(windows.Rules5, typed.Pos, "MATCH_RECOGNIZE"); err != nil {
-		return nil, err
-	}
 	l := &matchLowering{compilation: u, clause: typed.Match, conditions: map[int]syntax.Expr{}, registers: map[string]int{}}
 	var err error
 	if l.plan.Duration, err = spanTicks(l.clause.Limit, 1); err != nil {
@@ -151,8 +147,8 @@ func registerKind(f *syntax.Call) RegisterKind {
 func (l *matchLowering) ofMatch(x syntax.Expr) syntax.Expr {
 	y, _ := syntax.RewriteWhole(x, func(x syntax.Expr) (syntax.Expr, bool) {
 		switch x := x.(type) {
-		case *syntax.Corrected:
-			return l.ofMatch(x.Now), true
+		case *syntax.Literal:
+			return x.Plain(), true
 		case *syntax.ColumnRef:
 			return l.register(x, RegisterLast, x), true
 		case *syntax.Call:
@@ -216,13 +212,14 @@ func (l *matchLowering) register(typed syntax.Expr, kind RegisterKind, argument 
 				text, syntax.Clip(l.plan.Variables[variable].Name), syntax.Clip(l.plan.Variables[l.defining].Name))))
 		}
 	}
+	name := syntax.Clip(syntax.PrintAsName(typed))
 	if len(syntax.ColumnPath(typed)) > 0 && variable == AnyVariable {
-		text = "LAST(" + text + ")" // the carrier's column has the plain name
+		text, name = "LAST("+text+")", "LAST("+name+")" // the carrier's column has the plain name
 	}
 	identity := fmt.Sprint(kind, " ", variable, " ", identityIn(l.query, lifted))
 	if _, known := l.registers[identity]; !known {
 		l.registers[identity] = len(l.names)
-		l.names, l.arguments = append(l.names, l.carrier.name(text)), append(l.arguments, lifted)
+		l.names, l.arguments = append(l.names, l.carrier.name(name)), append(l.arguments, lifted)
 		l.plan.Registers = append(l.plan.Registers, MatchRegister{Kind: kind, Variable: variable, AsText: castsToText(lifted), Text: text})
 	}
 	return rowColumn(at, l.names[l.registers[identity]])
@@ -239,8 +236,8 @@ func (l *matchLowering) isKey(x syntax.Expr, variable int) bool {
 func (l *matchLowering) ofRow(x syntax.Expr, variables *[]int) syntax.Expr {
 	y, _ := syntax.RewriteWhole(x, func(x syntax.Expr) (syntax.Expr, bool) {
 		switch x := x.(type) {
-		case *syntax.Corrected:
-			return l.ofRow(x.Now, variables), true
+		case *syntax.Literal:
+			return x.Plain(), true
 		case *syntax.ColumnRef:
 			column, variable := l.column(x)
 			*variables = append(*variables, variable)
@@ -272,7 +269,7 @@ func (l *matchLowering) column(x *syntax.ColumnRef) (syntax.Expr, int) {
 		case path[1] == syntax.WholeRow:
 			return l.refuse(x.Pos, "the variable %s is not in PATTERN; correct the name, or write COUNT(*)", syntax.Clip(path[0])), variable
 		case variable != AnyVariable, l.query.From.IsCalled(path[0]):
-			path = l.afterAlias(path)
+			path = x.AfterSource()
 		case !isTwin(path):
 			l.warnings = append(l.warnings, syntax.WarningAt(x.Pos, syntax.Clip(path[0])+" is not a variable of PATTERN, so it is read as a column; correct the name, or write a variable before it"))
 		}

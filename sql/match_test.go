@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/sql/syntax"
-	"github.com/gemello/gemello/windows"
 )
 
 func matching(clauses string) string {
@@ -45,9 +44,6 @@ func TestWrongPatternsAreRefused(t *testing.T) {
 		if _, err := Compile(matching(clauses), Options{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", clauses, err, want)
 		}
-	}
-	if _, err := Compile(matching(measure+"PATTERN (A)"), Options{Rules: windows.Rules4}); err == nil || !strings.Contains(err.Error(), "upgraded") {
-		t.Errorf("during an upgrade: %v", err)
 	}
 }
 

@@ -1,8 +1,6 @@
 package sql
 
 import (
-	"strings"
-
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
@@ -51,24 +49,8 @@ func (c *compiler) measuredField(x *syntax.ColumnRef, path []string) (field, err
 	if len(path) > 1 {
 		return field{}, syntax.ErrorAt(x.Pos, "", "the built-in column $time has no fields; to read the payload field of that name, write [$time]")
 	}
-	if err := c.requires(windows.Rules5, x.Pos, syntax.MeasuredText); err != nil {
-		return field{}, err
-	}
 	if c.devices {
 		return field{builtin: builtinMeasured}, nil
 	}
-	byWindow := !c.o.Finite && c.o.Rules.OrNewest() >= windows.Rules6
-	return field{path: []string{syntax.MeasuredText}, builtin: builtinMeasured, byWindow: byWindow}, nil
-}
-
-// afterAlias returns the path that follows the name of a source. There, $time and $tags are the built-in columns,
-// although the lexer has taken them for members. Under earlier rules, they stay members.
-func (u *compilation) afterAlias(path []string) []string {
-	if len(path) == 2 && strings.EqualFold(path[1], syntax.MeasuredText) && u.follows(windows.Rules5, "$time after the name of a source is the time of measurement") {
-		return []string{syntax.MeasuredColumn}
-	}
-	if strings.EqualFold(path[1], syntax.TagsText) && u.follows(windows.Rules7, "$tags after the name of a source has the tags of the sender") {
-		return append([]string{syntax.TagsColumn}, path[2:]...)
-	}
-	return path[1:]
+	return field{path: []string{syntax.MeasuredText}, builtin: builtinMeasured, byWindow: !c.o.Finite}, nil
 }

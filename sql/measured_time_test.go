@@ -52,8 +52,4 @@ func TestWhereTimeIsTheBuiltInColumn(t *testing.T) {
 			t.Errorf("%s: got the error %v, and want the built-in column: %v", text, err, builtin)
 		}
 	}
-	stored, err := Compile("SELECT d.$time FROM devices d", Options{Rules: windows.Rules4})
-	if err != nil || stored[0].ReadsMember("$time") {
-		t.Errorf("a stored pipeline has changed its meaning: %v", err)
-	}
 }

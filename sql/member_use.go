@@ -80,9 +80,6 @@ func (l *memberTests) conditions(all ...syntax.Expr) {
 }
 
 func (l *memberTests) compare(member syntax.Expr, op string, other syntax.Expr) {
-	if c, ok := other.(*syntax.Corrected); ok { // such as true, which once was a column
-		other = c.Now
-	}
 	test := MemberTest{Member: memberName(member), Op: op}
 	if literal, ok := other.(*syntax.Literal); ok {
 		test.Constant = literal.Value

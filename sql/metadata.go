@@ -20,7 +20,7 @@ func (c *compiler) sourceRecord(x *syntax.Call) syntax.Expr {
 	if !ok || r.Own || len(r.Path) != 1 || !c.isSource(r.Path[0]) {
 		return nil
 	}
-	if name, ok := syntax.Released(x.Args[1]).(*syntax.Literal); ok && name.Value.Kind() == windows.String && name.Value.Str() != "" {
+	if name, ok := syntax.InPlan(x.Args[1]).(*syntax.Literal); ok && name.Value.Kind() == windows.String && name.Value.Str() != "" {
 		return &syntax.ColumnRef{Pos: x.Pos, Path: []string{name.Value.Str()}, Own: true}
 	}
 	return &syntax.Call{Pos: x.Pos, Name: x.Name, Args: []syntax.Expr{&syntax.ColumnRef{Pos: r.Pos, Own: true}, x.Args[1]}}
@@ -33,7 +33,7 @@ func (c *compiler) metadata(x *syntax.Call) (code, error) {
 	if err := syntax.CheckArgs(x, "GetMetadataPropertyValue", 2, 2); err != nil {
 		return code{}, err
 	}
-	lit, ok := syntax.Released(x.Args[1]).(*syntax.Literal)
+	lit, ok := syntax.InPlan(x.Args[1]).(*syntax.Literal)
 	if !ok || lit.Value.Kind() != windows.String {
 		return code{}, syntax.ErrorAt(x.Args[1].Position(), allowed, "the property name of GetMetadataPropertyValue is not a string literal")
 	}
@@ -48,9 +48,7 @@ func (c *compiler) metadata(x *syntax.Call) (code, error) {
 	name := strings.NewReplacer("[", "", "]", "").Replace(lit.Value.Str())
 	c.q.metadata = append(c.q.metadata, name)
 	first, rest, dotted := strings.Cut(name, ".")
-	enriched := syntax.EqualNames(first, "User") &&
-		(!c.q.FromDevices || rest == "" || c.follows(windows.Rules2, "the metadata under [User] includes message enrichments"))
-	c.q.readsProperties = c.q.readsProperties || enriched
+	c.q.readsProperties = c.q.readsProperties || syntax.EqualNames(first, "User")
 	switch {
 	case syntax.EqualNames(name, "EventId"):
 		return varying(func(e *Env) windows.Value {
@@ -58,11 +56,7 @@ func (c *compiler) metadata(x *syntax.Call) (code, error) {
 		}), nil
 	case syntax.EqualNames(first, "User") && rest != "":
 		return varying(func(e *Env) windows.Value {
-			property := e.envelope.Property
-			if !enriched && e.envelope.SentProperty != nil {
-				property = e.envelope.SentProperty
-			}
-			if property != nil {
+			if property := e.envelope.Property; property != nil {
 				if v, ok := property(rest); ok {
 					return windows.StringOf(v)
 				}
@@ -81,7 +75,6 @@ func (c *compiler) metadata(x *syntax.Call) (code, error) {
 			return varying(func(e *Env) windows.Value { return eventHubMetadata[i].value(e.envelope) }), nil
 		}
 		if ofHub, routed := strings.CutPrefix(strings.ToLower(rest), "iot"); routed { // as on an endpoint of a hub's route
-			c.usesNew("the metadata property EventHub." + syntax.Clip(rest))
 			if i := slices.IndexFunc(hubMetadata, func(m hubMetadatum) bool { return syntax.EqualNames(m.name, ofHub) }); i >= 0 {
 				return varying(hubMetadata[i].value), nil
 			}
@@ -90,20 +83,15 @@ func (c *compiler) metadata(x *syntax.Call) (code, error) {
 			}
 		}
 	case syntax.EqualNames(name, "BlobName"), syntax.EqualNames(name, "BlobLastModifiedUtcTime"):
-		c.usesNew("the metadata of a blob")
 		c.warn(lit.Pos, "the metadata property "+name+" is always NULL, because a pipeline does not read blobs")
 		return varying(func(*Env) windows.Value { return windows.Value{} }), nil
 	case syntax.EqualNames(name, "IoTHub.EnqueueTime"):
 		b = builtinHubEnqueued
 	case syntax.EqualNames(first, "IoTHub") && dotted:
 		if i := slices.IndexFunc(hubMetadata, func(m hubMetadatum) bool { return syntax.EqualNames(m.name, rest) }); i >= 0 {
-			if !c.devices {
-				c.follows(windows.Rules2, "the metadata under IoTHub has values in the hub's events topic")
-			}
 			return varying(hubMetadata[i].value), nil
 		}
 		b = builtinAmong(rest, builtinHubDevice, builtinHubCreated)
-		c.creationTime = c.creationTime || b == builtinHubCreated
 	case !dotted:
 		b = builtinOf(name, true)
 	}
@@ -133,8 +121,7 @@ var hubMetadata = []hubMetadatum{
 }
 
 func (m hubMetadatum) value(e *Env) windows.Value {
-	// Under the old rules, the columns are NULL for the records of a topic.
-	if v := e.envelope.column(m.column); !v.IsNull() || e.envelope.System == nil || e.Legacy && m.column != noBuiltin {
+	if v := e.envelope.column(m.column); !v.IsNull() || e.envelope.System == nil {
 		return v
 	}
 	return textOrNull(e.envelope.System(m.header))

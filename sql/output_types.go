@@ -104,11 +104,8 @@ func (c *compiler) inferKind(x syntax.Expr) windows.Kind {
 	switch x := x.(type) {
 	case *syntax.Literal:
 		return x.Value.Kind()
-	case *syntax.Corrected:
-		if c.legacy() {
-			return c.kindOf(x.Old)
-		}
-		return c.kindOf(x.Now)
+	case *syntax.Spelled:
+		return c.kindOf(x.X)
 	case *syntax.CastExpr:
 		return x.Kind
 	case *syntax.RecordExpr:

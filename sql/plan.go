@@ -94,7 +94,7 @@ func (q *Query) describeState(line planLines) {
 		if a.LargestStep > 0 {
 			aggregate += fmt.Sprintf(" largest step %g", a.LargestStep)
 		}
-		if a.SkipsGlitches {
+		if a.Kind == windows.Increase {
 			aggregate += fmt.Sprintf(" skips glitches modulus %g backwards %t", a.Modulus, a.Backwards)
 		}
 		if a.Unit > 0 {
@@ -202,7 +202,7 @@ func (q *Query) StateHash() string {
 }
 
 // Meaning tells apart the few queries that have the same Hash and give different rows, such as
-// one with true and one with [true]. Their plans are equal because they once meant the same.
+// one with true and one with [true]. See [syntax.Spelled] for why their plans are equal.
 func (q *Query) Meaning() string { return q.meaning }
 
 func meaningOf(parts map[string]bool) string {

@@ -14,7 +14,7 @@ import (
 type Expr struct {
 	text   string    // as a user would write it
 	plan   string    // with every name resolved, and long parts as their hashes
-	folded string    // likewise, with the case of columns folded and both readings of a correction
+	folded string    // likewise, with the case of columns folded and both an expression and its spelling in plans
 	long   *longText // plan in full
 	code
 	cond    func(*Env) tri  // of WHERE and HAVING
@@ -97,16 +97,6 @@ type Query struct {
 	// there are windows over a UNION. The rows are those of the first.
 	Union []*Query
 
-	// NewFeature names a construct of the script that the previous release cannot compile, such as
-	// "JOIN", and is "" if there is none. A cluster refuses the script until all nodes are upgraded.
-	NewFeature string
-	// ReadsCreationTime says that the script uses IoTHub.CreationTimeUtc, which only nodes that
-	// support edge gateways can compile.
-	ReadsCreationTime bool
-	// Rules is the version of the rules that the query follows, and is never 0. NewerRules lists
-	// what newer versions would change in the rows of the script.
-	Rules      windows.Rules
-	NewerRules []string
 	// Branch tells apart the parts of a UNION that feed one operator. Unless it is 0, it goes into
 	// the IDs of the query's rows, which seed the random numbers of user functions.
 	Branch int
@@ -231,7 +221,7 @@ func (q *Query) EventTime(env *Env) (windows.Tick, bool) {
 	case windows.Datetime:
 		return v.Datetime(), true
 	case windows.String:
-		if t, ok := env.parseDatetime(v.Str()); ok {
+		if t, ok := parseDatetime(v.Str()); ok {
 			return t, true
 		}
 	}
@@ -271,9 +261,6 @@ func (q *Query) InputPlan() string {
 	}
 	var b strings.Builder
 	fmt.Fprintln(&b, q.limits.shares, q.limits.key)
-	if len(q.reorder) > 0 { // the entries of ordered lists depend on the rules
-		fmt.Fprintln(&b, q.Rules >= windows.Rules5)
-	}
 	for _, w := range q.watched {
 		fmt.Fprintf(&b, "watch %q\n", w.text())
 	}
@@ -305,17 +292,15 @@ func (q *Query) appendTuple(dst []byte, keys []*Expr, env *Env) []byte {
 		if v := k.eval(env); v.Kind() == windows.String {
 			dst = windows.AppendStringTuple(dst, v.Str())
 		} else {
-			if !env.Legacy {
-				env.KeyFloats.Note(&v)
-			}
+			env.KeyFloats.Note(&v)
 			dst = windows.AppendTuple(dst, v)
 		}
-		if len(dst)-from > maxKey && env.Bounded() {
+		if len(dst)-from > maxKey {
 			break
 		}
 	}
 	switch size := len(dst) - from; {
-	case size > q.limits.key && env.Bounded():
+	case size > q.limits.key:
 		q.refuseKey(env)
 		return dst[:from]
 	case size > shortText:
@@ -343,5 +328,5 @@ func (q *Query) AppendArgs(dst []windows.Value, env *Env) []windows.Value {
 	return dst
 }
 
-// Reorder returns what windows.Options needs to continue the ordered lists of an earlier build.
+// Reorder returns what windows.Options needs to read the ordered lists of the releases up to 0.4.
 func (q *Query) Reorder() []func(entry []windows.Value) bool { return q.reorder }

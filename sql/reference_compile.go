@@ -29,9 +29,8 @@ type tableJoin struct {
 	// filter has the conditions of WHERE that need no APPLY. The WHERE of a step ends up there,
 	// although it comes before the join, so ON must not fail for the records that it drops.
 	filter  *Expr
-	columns int        // uses of the table's columns
-	shapes  []*Expr    // arguments of geospatial functions that depend on the row alone
-	forms   shapeForms // that those functions read
+	columns int     // uses of the table's columns
+	shapes  []*Expr // arguments of geospatial functions that depend on the row alone
 }
 
 // tableStep is one query of a step over reference data. Its first APPLY reads a table.
@@ -80,7 +79,7 @@ func (c *compiler) joinTable(s *syntax.Select, a *syntax.ApplyClause) apply {
 // tableSteps compiles the queries of a step over reference data.
 //
 // Unlike other queries, these leave limits.row at zero, so the length of WHERE and SELECT does not
-// count toward maxStepWork. Counting it needs a new version of windows.Rules: a step of a stored
+// count toward maxStepWork. If it counted, a step of a stored
 // pipeline could exceed the limit, and a replay would refuse records that the first run had joined.
 func (c *compiler) tableSteps(j *tableJoin, steps []*syntax.Select) {
 	var plan strings.Builder
@@ -112,7 +111,7 @@ func (c *compiler) tableSteps(j *tableJoin, steps []*syntax.Select) {
 			if a.table != nil {
 				j.reads = append(j.reads, a.table.references()...)
 			}
-			if a.table != nil && a.table.timeKeys { // a run under older rules must not share the step's rows
+			if a.table != nil && a.table.timeKeys {
 				writeParts(&plan, "keys as times")
 			}
 		}

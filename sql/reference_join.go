@@ -54,7 +54,6 @@ func (u *compilation) joinReferences(q *syntax.Select) (*syntax.Select, error) {
 	if n == 0 && !scans {
 		return q, nil
 	}
-	u.usesNew("reference data")
 	c := *q
 	c.Joins, c.Applies, c.Resolved = q.Joins[n:], slices.Clone(q.Applies), false
 	if scans {

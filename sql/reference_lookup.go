@@ -58,7 +58,7 @@ func (q *Query) join(env *Env, at int, f func() error) error {
 		row = s.index.find(env, j.probes)
 	case s.tree != nil:
 		s.row = -1
-		s.found = env.nearRows(s.found[:0], s.tree, j.near, j.forms)
+		s.found = env.nearRows(s.found[:0], s.tree, j.near)
 		row, list = shift(s.found)
 	}
 	if len(env.Errors) > errs {
@@ -161,12 +161,12 @@ func (j *tableJoin) prepare(tables *Tables, at int) joined {
 	plan := func(kind string, xs ...*Expr) string {
 		var b strings.Builder
 		for _, x := range xs {
-			writeParts(&b, kind, j.forms, x)
+			writeParts(&b, kind, x)
 		}
 		return b.String()
 	}
 	shapes := func(x *Expr) []*geo.Shape {
-		return derive(t, plan("shapes", x), func() []*geo.Shape { return t.shapes(at, x, j.forms) })
+		return derive(t, plan("shapes", x), func() []*geo.Shape { return t.shapes(at, x) })
 	}
 	for _, x := range j.shapes {
 		s.shapes = append(s.shapes, shapes(x))

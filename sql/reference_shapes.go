@@ -69,8 +69,8 @@ func (a *apply) shapeFaults(at int, table func(name string) *Table) (faults []Sh
 		step = "the step " + syntax.Clip(j.name) + " over "
 	}
 	for _, x := range j.shapes {
-		plan := fmt.Sprintf("unreadable %d %q%q", j.forms, x.plan, x.folded)
-		if u := derive(rows.Table, plan, func() unreadable { return rows.unreadableShapes(at, x, j.forms) }); u.count > 0 {
+		plan := fmt.Sprintf("unreadable %q%q", x.plan, x.folded)
+		if u := derive(rows.Table, plan, func() unreadable { return rows.unreadableShapes(at, x) }); u.count > 0 {
 			faults = append(faults, ShapeFault{a.pos, j.references()[0], x.text, step, u})
 		}
 	}
@@ -78,10 +78,10 @@ func (a *apply) shapeFaults(at int, table func(name string) *Table) (faults []Sh
 }
 
 // unreadableShapes finds the rows for which an expression is neither NULL nor a shape.
-func (t *Table) unreadableShapes(at int, x *Expr, forms shapeForms) (u unreadable) {
+func (t *Table) unreadableShapes(at int, x *Expr) (u unreadable) {
 	t.eachRow(at, func(env *Env, row int) { // the first row comes last
 		var reason string
-		if _, err := env.readShape(x.Eval(env), forms); err != nil {
+		if _, err := env.readShape(x.Eval(env), exportedShapes); err != nil {
 			reason = err.Error()
 		}
 		if len(env.Errors) > 0 {

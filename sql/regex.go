@@ -179,10 +179,9 @@ func (c *compiler) regexmatch(x *syntax.Call) (code, error) {
 	}
 	text, given := args[0].eval, args[1].eval
 	pattern := func(e *Env) *regex { return e.regexOf(x, given(e)) }
-	var legacy *regex
-	if lit, ok := syntax.Released(x.Args[1]).(*syntax.Literal); ok && lit.Value.Kind() == windows.String {
-		var r *regex
-		if r, legacy, err = c.literalRegex(lit); err != nil {
+	if lit, ok := syntax.InPlan(x.Args[1]).(*syntax.Literal); ok && lit.Value.Kind() == windows.String {
+		r, err := c.literalRegex(lit)
+		if err != nil {
 			return code{}, err
 		}
 		pattern = func(*Env) *regex { return r }
@@ -200,51 +199,35 @@ func (c *compiler) regexmatch(x *syntax.Call) (code, error) {
 		if !ok {
 			return windows.Value{}
 		}
-		if !e.Legacy || legacy == nil {
-			return r.position(e, s)
-		}
-		if v = legacy.position(e, s); v.IsNull() {
-			return v
-		}
-		return windows.BigintOf(min(v.Bigint(), 1))
+		return r.position(e, s)
 	}, args...), nil
 }
 
-// literalRegex compiles a pattern of the script. legacy is the same pattern without flags, for
-// Env.Legacy, if the old rules accepted it.
-func (c *compiler) literalRegex(lit *syntax.Literal) (r, legacy *regex, err error) {
-	both := c.scriptRegex(lit.Value.Str())
-	parsed := both.current
+// literalRegex compiles a pattern of the script.
+func (c *compiler) literalRegex(lit *syntax.Literal) (*regex, error) {
+	parsed := c.scriptRegex(lit.Value.Str())
 	if parsed.unsupported != "" {
-		return nil, nil, syntax.ErrorAt(lit.Pos, "a pattern in RE2 syntax, or several REGEXMATCH calls joined by AND", "REGEXMATCH does not support %s", parsed.unsupported)
+		return nil, syntax.ErrorAt(lit.Pos, "a pattern in RE2 syntax, or several REGEXMATCH calls joined by AND", "REGEXMATCH does not support %s", parsed.unsupported)
 	}
 	if parsed.malformed != "" {
 		c.warn(lit.Pos, "the pattern of REGEXMATCH is malformed ("+parsed.malformed+"), so the call always returns 0")
 	}
 	if err := c.spend(lit.Pos, parsed.size/2); err != nil || c.checking {
-		return &regex{size: parsed.size}, nil, err
+		return &regex{size: parsed.size}, err
 	}
-	return parsed, both.legacy, nil
+	return parsed, nil
 }
 
-// scriptRegex is a literal pattern under the current and the legacy rules.
-type scriptRegex struct{ current, legacy *regex }
-
 // scriptRegex parses each pattern once, however many queries read the step that has the pattern.
-func (u *compilation) scriptRegex(pattern string) scriptRegex {
-	both, known := u.patterns[pattern]
-	if known {
-		return both
+func (u *compilation) scriptRegex(pattern string) *regex {
+	if known := u.patterns[pattern]; known != nil {
+		return known
 	}
+
 	parsed, source := parseRegex(pattern)
 	parsed.compile(source)
-	both.current = &parsed
-	if _, err := resyntax.Parse(pattern, resyntax.Perl); err == nil {
-		both.legacy = &regex{size: parsed.size}
-		both.legacy.compile(pattern)
-	}
-	u.patterns[pattern] = both
-	return both
+	u.patterns[pattern] = &parsed
+	return &parsed
 }
 
 // CheckPatterns returns an error if the patterns in the scripts of one request would be slow to parse.
@@ -265,12 +248,12 @@ func CheckPatterns(scripts ...string) error {
 
 // warnOfMatch warns if REGEXMATCH is compared with 1, as if it gave 1 for every match.
 func (c *compiler) warnOfMatch(x, with syntax.Expr) {
-	f, isCall := syntax.Released(x).(*syntax.Call)
+	f, isCall := syntax.InPlan(x).(*syntax.Call)
 	one, isLiteral := with.(*syntax.Literal)
-	if with, ok := with.(*syntax.Corrected); ok {
-		one, isLiteral = with.Now.(*syntax.Literal)
+	if with, ok := with.(*syntax.Spelled); ok {
+		one, isLiteral = with.X.(*syntax.Literal)
 	}
-	if !isCall || !isLiteral || !syntax.EqualNames(f.Name, "REGEXMATCH") || c.legacy() {
+	if !isCall || !isLiteral || !syntax.EqualNames(f.Name, "REGEXMATCH") {
 		return
 	}
 	first := windows.BigintOf(1)

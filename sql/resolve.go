@@ -14,7 +14,7 @@ func (c *compiler) isSource(name string) bool { return c.source.IsCalled(name) }
 func (c *compiler) resolve(x *syntax.ColumnRef) (field, error) {
 	path := x.Path
 	if !x.Own && len(path) > 1 && c.isSource(path[0]) {
-		path = c.afterAlias(path)
+		path = x.AfterSource()
 	}
 	if len(path) == 0 {
 		return field{}, nil // the whole record
@@ -49,7 +49,6 @@ func (c *compiler) resolve(x *syntax.ColumnRef) (field, error) {
 		return field{path: path, builtin: b}, nil
 	case b == builtinHub && len(path) == 2:
 		if m := builtinAmong(path[1], builtinHubDevice, builtinHubCreated); m != noBuiltin {
-			c.creationTime = c.creationTime || m == builtinHubCreated
 			return field{builtin: m}, nil
 		}
 		return field{}, syntax.ErrorAt(x.Pos, "MessageId, CorrelationId, ConnectionDeviceId, ConnectionDeviceGenerationId, CreationTimeUtc, EnqueuedTime or StreamId",

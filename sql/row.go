@@ -31,7 +31,7 @@ func (e *Env) SetResult(key []byte, results []windows.Value, start, end windows.
 // Show makes env show a result of the query's window, whose key has the types of its records.
 func (e *Env) Show(r *windows.Result) error {
 	err := e.SetResult(r.Key, r.Values, r.Start, r.End)
-	if err == nil && r.KeyFloats.Any() && !e.Legacy {
+	if err == nil && r.KeyFloats.Any() {
 		r.KeyFloats.Restore(e.keys)
 	}
 	return err
@@ -61,8 +61,7 @@ func (q *Query) Keep(env *Env) bool {
 
 // NewEnv makes an environment for results of windows only.
 func (q *Query) NewEnv() *Env {
-	legacy := q.Rules == windows.Rules1
-	return &Env{query: q, applied: make([]windows.Value, len(q.applies)), Legacy: legacy, Limited: legacy}
+	return &Env{query: q, applied: make([]windows.Value, len(q.applies))}
 }
 
 // AppendRow appends the output row for the record or result in env as a JSON

@@ -9,8 +9,7 @@ import (
 )
 
 // The columns of * are known only with the record, so a row can meet a name twice. As in Stream
-// Analytics, the leftmost column of a name counts, and names have no case. Under Env.Legacy a
-// column of the select list counts wherever it stands, and only for its exact name.
+// Analytics, the leftmost column of a name counts, and names have no case.
 
 // starValue is a star of the row that is being written, with the record whose members it gives.
 type starValue struct {
@@ -63,9 +62,6 @@ func (q *Query) taken(env *Env, at int, name string) bool {
 	if !env.spend(len(q.outputs) * fieldWork) {
 		return true
 	}
-	if env.Legacy {
-		return slices.Contains(q.Columns, name)
-	}
 	for i := range q.outputs {
 		if out := &q.outputs[i]; !out.star && (i < at || out.added) && syntax.EqualNames(out.name, name) {
 			return true
@@ -76,10 +72,7 @@ func (q *Query) taken(env *Env, at int, name string) bool {
 
 // omits reports whether a named column is left out of the row.
 func (q *Query) omits(env *Env, out *output) bool {
-	if env.Legacy || out.added {
-		return env.Legacy && out.added
-	}
-	return q.starred(env, out.name)
+	return !out.added && q.starred(env, out.name)
 }
 
 // starred reports whether a star that has been written gives a column of this name.

@@ -15,8 +15,7 @@ import (
 type field struct {
 	path    []string // of names; empty and no builtin: the whole payload
 	builtin builtin
-	// byWindow says that Envelope.WindowEnd goes before the built-in. Pipelines with different rules
-	// share one envelope.
+	// byWindow says that Envelope.WindowEnd goes before the built-in.
 	byWindow bool
 }
 

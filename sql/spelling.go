@@ -23,7 +23,7 @@ import (
 type spellings struct {
 	shown, exact, folded map[syntax.Expr]string
 	long                 map[syntax.Expr]*longText
-	differs              map[*syntax.Corrected]bool
+	differs              map[syntax.Spelled]bool
 }
 
 // maxSpelled is the length beyond which a text is replaced by a name, a hash or a reference.
@@ -73,30 +73,20 @@ func (c *compiler) text(x syntax.Expr) string {
 
 // planText writes an expression with its names resolved, for comparisons.
 func (c *compiler) planText(x syntax.Expr) string {
-	return c.hashed(c.exact, &syntax.Printer{Column: c.planName, Side: syntax.OldSide}, x)
+	return c.hashed(c.exact, &syntax.Printer{Column: c.planName, Spelling: storedSpelling}, x, false)
 }
 
 // folded writes an expression so that two of the same meaning, up to the case of names, are equal.
 func (c *compiler) folded(x syntax.Expr) string {
 	column := func(x *syntax.ColumnRef) string { return strings.ToLower(c.planName(x)) }
-	return c.hashed(c.spellings.folded, &syntax.Printer{Column: column, Side: syntax.BothSides, Differ: c.differ}, x)
+	return c.hashed(c.spellings.folded, &syntax.Printer{Column: column, Spelling: c.foldedSpelling, Added: true}, x, true)
 }
 
-// differ reports whether the two readings of an expression mean different things.
-func (c *compiler) differ(x *syntax.Corrected) bool {
-	differ, known := c.differs[x]
-	if !known {
-		differ = c.folded(x.Old) != c.folded(x.Now)
-		c.differs[x] = differ
-	}
-	return differ
-}
-
-func (c *compiler) hashed(known map[syntax.Expr]string, p *syntax.Printer, x syntax.Expr) string {
+func (c *compiler) hashed(known map[syntax.Expr]string, p *syntax.Printer, x syntax.Expr, marksCalls bool) string {
 	p.Function = functionName
 	p.Operand = func(p *syntax.Printer, x syntax.Expr) {
 		p.Put(c.once(known, p, x, func(text string) string { return "#" + hashOf(text) }))
-		if p.Side == syntax.BothSides {
+		if marksCalls {
 			p.Put(c.callMark(x))
 		}
 	}
@@ -124,7 +114,7 @@ type longPart struct {
 
 // writtenOut returns the plan of an expression with all steps put in.
 func (c *compiler) writtenOut(x syntax.Expr) *longText {
-	p := &syntax.Printer{Column: c.planName, Function: functionName, Side: syntax.OldSide}
+	p := &syntax.Printer{Column: c.planName, Function: functionName, Spelling: storedSpelling}
 	leftOut := map[*syntax.Printer][]longPart{}
 	p.Operand = func(p *syntax.Printer, x syntax.Expr) {
 		if _, ofStep := c.stepColumns[x]; !ofStep {

@@ -116,7 +116,7 @@ func (ss *steps) add(st *step) {
 	ss.byName[strings.ToLower(st.name)], st.twins = st, &ss.starTwins
 	for _, q := range st.queries {
 		for _, item := range q.Items {
-			for _, x := range [...]syntax.Expr{item.Expr, syntax.Released(item.Expr)} {
+			for _, x := range [...]syntax.Expr{item.Expr, syntax.InPlan(item.Expr)} {
 				if _, known := ss.stepColumns[x]; !known && x != nil && !syntax.IsLeaf(x) {
 					ss.stepColumns[x] = syntax.QuoteName(syntax.Clip(st.name)) + "." + syntax.QuoteName(syntax.Clip(cmp.Or(item.Alias, "*")))
 				}

@@ -112,7 +112,7 @@ func starred(items []syntax.SelectItem, inner *syntax.Select) []syntax.SelectIte
 				all = append(all, of)
 			case i > at && (items[i].Hidden || len(inner.Group) == 0):
 				// An aggregate that no item uses is not in the plan, and stored windows don't have it.
-				items[i].Expr, items[i].Hidden = syntax.Correct(items[i].Expr, of.Expr), false
+				items[i].Expr, items[i].Hidden = syntax.Spell(of.Expr, items[i].Expr), false
 			}
 		}
 	}
@@ -127,13 +127,13 @@ func selectedColumn(s *syntax.Select, x *syntax.ColumnRef, st *step) (syntax.Exp
 	name, rest := syntax.WrittenAs(x.Path[0]), x.Path[1:]
 	var named, added *syntax.SelectItem
 	var stars []syntax.Expr // what each star would give
-	var first syntax.Expr   // the one star that the old rules looked at
+	var first syntax.Expr   // the one star that plans spell
 	for i := range s.Items {
 		item := &s.Items[i]
 		switch {
 		case item.Star:
 			stars = append(stars, starMember(item, x))
-			if _, isColumn := syntax.Released(item.Expr).(*syntax.ColumnRef); first == nil && (item.Expr == nil || isColumn) {
+			if _, isColumn := syntax.InPlan(item.Expr).(*syntax.ColumnRef); first == nil && (item.Expr == nil || isColumn) {
 				first = stars[len(stars)-1]
 			}
 		case !syntax.EqualNames(item.Alias, name):
@@ -151,18 +151,18 @@ func selectedColumn(s *syntax.Select, x *syntax.ColumnRef, st *step) (syntax.Exp
 	switch {
 	case named != nil && named.Hidden && len(stars) > 0:
 		y := memberAt(named.Expr, x.Pos, rest)
-		return syntax.Correct(y, firstOfAll(stars[0], y)), nil
+		return syntax.Spell(firstOfAll(stars[0], y), y), nil
 	case named != nil:
 		return memberAt(named.Expr, x.Pos, rest), nil
 	case added != nil:
-		return syntax.Correct(first, memberAt(added.Expr, x.Pos, rest)), nil
+		return syntax.Spell(memberAt(added.Expr, x.Pos, rest), first), nil
 	case x.OrRecord && len(stars) > 0 && (len(s.Items) > 1 || !passesAll(s)):
 		member := *x
 		member.OrRecord = false
 		y, err := selectedColumn(s, &member, st)
-		return syntax.Correct(syntax.Released(y), firstOfAll(y, wholeRecordOf(s, &syntax.ColumnRef{Pos: x.Pos, Own: true}))), err
+		return syntax.Spell(firstOfAll(y, wholeRecordOf(s, &syntax.ColumnRef{Pos: x.Pos, Own: true})), syntax.InPlan(y)), err
 	case len(stars) > 0:
-		return syntax.Correct(first, firstOfAll(stars...)), nil
+		return syntax.Spell(firstOfAll(stars...), first), nil
 	}
 
 	b := builtinOf(name, st.table)
@@ -200,12 +200,12 @@ func memberAt(y syntax.Expr, at syntax.Pos, path []string) syntax.Expr {
 	case *syntax.ColumnRef:
 		member := &syntax.ColumnRef{Pos: at, Path: append(slices.Clone(y.Path), path...), Own: true, Apply: y.Apply}
 		if y.OrRecord {
-			return syntax.Correct(member, &syntax.MemberExpr{Pos: at, X: y, Path: path})
+			return syntax.Spell(&syntax.MemberExpr{Pos: at, X: y, Path: path}, member)
 		}
 		return member
-	case *syntax.Corrected:
-		if old, ok := syntax.Released(y).(*syntax.ColumnRef); ok {
-			return syntax.Correct(syntax.Released(memberAt(old, at, path)), &syntax.MemberExpr{Pos: at, X: y, Path: path})
+	case *syntax.Spelled, *syntax.Literal:
+		if column, ok := syntax.InPlan(y).(*syntax.ColumnRef); ok {
+			return syntax.Spell(&syntax.MemberExpr{Pos: at, X: y, Path: path}, syntax.InPlan(memberAt(column, at, path)))
 		}
 	}
 	return &syntax.MemberExpr{Pos: at, X: y, Path: path}
@@ -219,4 +219,12 @@ func and(a, b syntax.Expr) syntax.Expr {
 		return a
 	}
 	return &syntax.BinaryExpr{Pos: b.Position(), Op: "AND", X: a, Y: b}
+}
+
+// firstOfAll is the first of some expressions that is not NULL.
+func firstOfAll(xs ...syntax.Expr) syntax.Expr {
+	if len(xs) == 1 {
+		return xs[0]
+	}
+	return &syntax.Call{Pos: xs[0].Position(), Name: "COALESCE", Args: xs}
 }

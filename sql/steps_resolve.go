@@ -38,9 +38,6 @@ func (u *compilation) prepare(q *syntax.Select, st *step) (size int, err error) 
 		if a.Pos.After(u.lastApply) {
 			u.lastApply = a.Pos
 		}
-		if a.FormerName {
-			u.usesNew("GetElements")
-		}
 		if a.Function == "GetRecordProperties" {
 			markRecord(q, a.Arg)
 		}
@@ -98,7 +95,7 @@ func (u *compilation) markHidden(q *syntax.Select) {
 			item.Hidden = item.Hidden || named && syntax.EqualNames(x.Path[len(x.Path)-1], item.Alias) && syntax.Expr(x) != item.Expr
 			return x, nil
 		})
-		if item.Hidden && !u.legacy() {
+		if item.Hidden {
 			u.warnings = append(u.warnings, syntax.WarningAt(item.Pos, "the column "+syntax.Clip(item.Alias)+" of * comes first and hides this expression; to replace that column, write the expression before *"))
 		}
 	}
@@ -133,7 +130,7 @@ func (u *compilation) resolve(q *syntax.Select) (*syntax.Select, error) {
 		if n := numbers[strings.ToLower(x.Path[0])]; n > 0 {
 			y.Path, y.Apply = x.Path[1:], n
 		} else if len(x.Path) > 1 && isSource(x.Path[0]) {
-			y.Path = u.afterAlias(x.Path)
+			y.Path = x.AfterSource()
 		} else if isSource(x.Path[0]) {
 			y.NamesSource, y.OrRecord = true, x.OrRecord
 		}
@@ -147,7 +144,7 @@ func (u *compilation) resolve(q *syntax.Select) (*syntax.Select, error) {
 		case item.Star && len(item.Qualifier) == 1 && isSource(item.Qualifier[0]):
 			item.Qualifier = nil
 		case item.Star && len(item.Qualifier) > 0:
-			item.Expr, item.Qualifier = &syntax.ColumnRef{Pos: item.Pos, Path: item.Qualifier}, nil
+			item.Expr, item.Qualifier = item.QualifierColumn(), nil
 		}
 		c.Items = append(c.Items, item)
 		if item.Star && q.Items[i].Expr == nil && len(q.Items[i].Qualifier) == 0 && len(q.Group) == 0 {
@@ -168,7 +165,7 @@ func (u *compilation) resolve(q *syntax.Select) (*syntax.Select, error) {
 		y, _ := syntax.Rewrite(x, func(x *syntax.ColumnRef) (syntax.Expr, error) {
 			y, _ := column(x)
 			if isAlias(x) {
-				return syntax.Correct(x, y), nil
+				return syntax.Spell(y, x), nil
 			}
 			return y, nil
 		})

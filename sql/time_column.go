@@ -10,7 +10,7 @@ import (
 // timeColumn returns the top-level payload field that an expression reads as a time, or "" if the
 // expression does anything else.
 func (c *compiler) timeColumn(x syntax.Expr) string {
-	switch x := syntax.Released(x).(type) {
+	switch x := syntax.InPlan(x).(type) {
 	case *syntax.CastExpr:
 		if x.Kind == windows.Datetime {
 			return c.timeColumn(x.X)
@@ -35,16 +35,15 @@ func (q *Query) timedByLabel() bool {
 }
 
 // GivesRowTimes reports whether a leaf that reads the query's rows gets the System.Timestamp() of each row
-// as its event time. For a reader before Rules6, that time must come from the end of a window. chained
-// reports whether a leaf of the query follows its own writer.
+// as its event time. chained reports whether a leaf of the query follows its own writer.
 func (q *Query) GivesRowTimes(reader *Query, chained func(leaf *Query) bool) bool {
-	column, anyRow := reader.TimeColumn, reader.Rules.OrNewest() >= windows.Rules6
+	column := reader.TimeColumn
 	at := slices.IndexFunc(q.outputs, func(o output) bool { return o.name == column })
 	if at < 0 {
 		at = slices.IndexFunc(q.outputs, func(o output) bool { return syntax.EqualNames(o.name, column) })
 	}
 	if at >= 0 {
-		return q.holdsRowTime(at, anyRow, chained)
+		return q.holdsRowTime(at, chained)
 	}
 	if reader.timedByLabel() && q.FollowsWindow() {
 		return true
@@ -53,22 +52,22 @@ func (q *Query) GivesRowTimes(reader *Query, chained func(leaf *Query) bool) boo
 	return copies && q.IsLeaf() && syntax.EqualNames(q.TimeColumn, column) && !q.timedByLabel() && chained(q)
 }
 
-func (q *Query) holdsRowTime(at int, anyRow bool, chained func(leaf *Query) bool) bool {
+func (q *Query) holdsRowTime(at int, chained func(leaf *Query) bool) bool {
 	if q.Inputs != nil {
 		_, joins := q.Operator.(*Join) // a pair has the time of its later row
 		_, matches := q.Operator.(*Match)
-		return !joins && !matches && !slices.ContainsFunc(q.Inputs, func(in Input) bool { return !in.Query.holdsRowTime(at, anyRow, chained) })
+		return !joins && !matches && !slices.ContainsFunc(q.Inputs, func(in Input) bool { return !in.Query.holdsRowTime(at, chained) })
 	}
 	if at >= len(q.outputs) || q.outputs[at].star {
 		return false
 	}
 	switch x := q.outputs[at].expr; {
 	case x.rowTime:
-		return anyRow || slices.ContainsFunc(q.Nodes(), func(n *Query) bool { return n.Window != nil || n.IsLeaf() && chained(n) })
+		return true
 	case q.Window != nil:
 		return false
 	case q.Input != nil:
-		return x.input > 0 && q.Input.holdsRowTime(x.input-1, anyRow, chained)
+		return x.input > 0 && q.Input.holdsRowTime(x.input-1, chained)
 	default:
 		return x.column > 0 && slices.EqualFunc(q.fields[x.column-1].path, []string{q.TimeColumn}, syntax.EqualNames) && chained(q)
 	}
@@ -76,7 +75,7 @@ func (q *Query) holdsRowTime(at int, anyRow bool, chained func(leaf *Query) bool
 
 // isRowTime reports whether an expression is the time of its row.
 func isRowTime(x syntax.Expr) bool {
-	switch x := syntax.Released(x).(type) {
+	switch x := syntax.InPlan(x).(type) {
 	case *syntax.CastExpr:
 		return x.Kind == windows.Datetime && isRowTime(x.X)
 	case *syntax.Call:

@@ -76,8 +76,7 @@ func (c *compiler) zonedText(x *syntax.Call) (code, error) {
 	if cast, ok := operand.(*syntax.CastExpr); ok && cast.Kind == windows.Datetime {
 		operand = cast.X
 	}
-	if len(x.Args) < 3 || strings.EqualFold(syntax.PrintExpr(x.Args[1]), "'UTC'") || !mayBeText(operand) ||
-		!c.follows(windows.Rules5, "AT TIME ZONE respects the offset in a time such as 14:00:00+02:00") {
+	if len(x.Args) < 3 || strings.EqualFold(syntax.PrintExpr(x.Args[1]), "'UTC'") || !mayBeText(operand) {
 		return constant(windows.Value{}), nil
 	}
 	return c.expr(operand)

@@ -3,8 +3,6 @@ package sql
 import (
 	"strings"
 	"testing"
-
-	"github.com/gemello/gemello/windows"
 )
 
 const zonePayload = `{"t":"2026-07-15T22:30:00Z","winter":"2026-01-15T22:30:00Z","basic":"20260715T223000Z","day":"20260715","zone":"asia/kolkata","at":1}`
@@ -35,16 +33,6 @@ func TestTimeZonesAndTimesWithoutSeparators(t *testing.T) {
 	}
 }
 
-func TestAStoredQueryStillIgnoresTheOffsetOfALocalTime(t *testing.T) {
-	queries, err := Compile("SELECT t AT TIME ZONE 'Europe/Rome' AT TIME ZONE 'UTC' AS x INTO o FROM devices", Options{Rules: windows.Rules4})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got := rowsOf(t, queries[0], zonePayload, Envelope{}); !strings.Contains(got[0], "T20:30") || len(queries[0].NewerRules) != 1 {
-		t.Errorf("got %q, and the changes %q", got, queries[0].NewerRules)
-	}
-}
-
 func TestAnUnknownTimeZone(t *testing.T) {
 	_, err := Compile("SELECT t AT TIME ZONE 'Europe/Roma' INTO o FROM devices", Options{})
 	if want := "line 1, column 23: 'Europe/Roma' is not a time zone; expected 'Europe/Rome'"; err == nil || err.Error() != want {
@@ -58,23 +46,5 @@ func TestAnUnknownTimeZone(t *testing.T) {
 	q.AppendRow(nil, s.Env(0))
 	if errs := s.Env(0).Errors; len(errs) != 1 || errs[0].Expr != "t AT TIME ZONE day" || !strings.Contains(errs[0].Reason, "not a time zone") {
 		t.Errorf("row errors: %v", errs)
-	}
-}
-
-// A record that an earlier build rejected must be rejected again when that input is replayed.
-func TestTheOldRulesRejectTimesWithoutSeparators(t *testing.T) {
-	for _, legacy := range []bool{false, true} {
-		q := compileOne(t, `SELECT TRY_CAST(basic AS datetime) AS a, TRY_CAST('20260715' AS datetime) AS b,
-			IIF(basic = CAST(t AS datetime), 1, 0) AS c INTO o FROM devices TIMESTAMP BY basic`)
-		s := NewScanner(q)
-		env := s.Env(0)
-		env.Legacy = legacy
-		if err := s.Scan([]byte(zonePayload), &Envelope{}); err != nil {
-			t.Fatal(err)
-		}
-		row := string(q.AppendRow(nil, env))
-		if _, ok := q.EventTime(env); ok == legacy || legacy != (row == `{"a":null,"b":null,"c":0}`) {
-			t.Errorf("legacy %v: the time is usable: %v, the row is %s", legacy, ok, row)
-		}
 	}
 }

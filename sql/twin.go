@@ -38,7 +38,6 @@ func (c *compiler) twinField(x *syntax.ColumnRef, path []string) (field, error) 
 	if !section(1, "tags", "properties") || len(path) > 1 && path[1] == "properties" && !section(2, "desired", "reported") {
 		return field{}, syntax.ErrorAt(x.Pos, "a member of "+twinSections, "the twin has no %s", syntax.Clip(strings.TrimPrefix(written, syntax.TwinText+".")))
 	}
-	c.usesNew(syntax.TwinText)
 	return field{path: path}, nil
 }
 
@@ -68,7 +67,7 @@ func (c *compiler) hintAtTwin(x *syntax.ColumnRef, f field) {
 	text = syntax.ClipTo(text, 80)
 
 	twin := syntax.TwinText + "." + text
-	if isTag && c.hasDatedTags() {
+	if isTag && !c.isExpression {
 		twin = syntax.TagsText + text[len("tags"):]
 	}
 

@@ -17,7 +17,7 @@ func TestTwinColumnsComeFromTheEnvelope(t *testing.T) {
 	q := queries[0]
 	s := NewScanner(q)
 	want := [][]string{{"properties", "desired", "limit"}, {"tags", "site"}, {"properties", "reported", "$version"}}
-	if !q.ReadsTwin() || q.NewFeature != "$twin" || !reflect.DeepEqual(s.TwinPaths(), want) {
+	if !q.ReadsTwin() || !reflect.DeepEqual(s.TwinPaths(), want) {
 		t.Fatalf("the query reads %v", s.TwinPaths())
 	}
 	twin := []windows.Value{windows.BigintOf(20), windows.StringOf("north"), windows.BigintOf(3)}
@@ -38,7 +38,7 @@ func TestTwinColumnsComeFromTheEnvelope(t *testing.T) {
 
 func TestTwinInBracketsIsAPayloadField(t *testing.T) {
 	queries, err := Compile(`SELECT [$twin].tags.site FROM devices`, Options{})
-	if err != nil || queries[0].ReadsTwin() || queries[0].NewFeature != "" {
+	if err != nil || queries[0].ReadsTwin() {
 		t.Fatalf("the query reads the twin: %v", err)
 	}
 }
@@ -71,6 +71,19 @@ func TestPayloadFieldsNamedLikeTheTwinGetAHint(t *testing.T) {
 		}
 		if got := queries[0].Warnings; want == "" && len(got) > 0 || want != "" && (len(got) != 1 || !strings.Contains(got[0].Message, want)) {
 			t.Errorf("%s: warnings %v, want %q", text, got, want)
+		}
+	}
+}
+
+func TestATwinThatNoStarCanCarryIsRefused(t *testing.T) {
+	const lag = "SELECT *, LAG(v) OVER (LIMIT DURATION(hour, 1)) AS w FROM "
+	for _, script := range []string{
+		"WITH a AS (" + lag + "s) SELECT $twin.tags.x FROM a",
+		"WITH a AS (" + lag + "devices) SELECT COUNT(*) AS n FROM a GROUP BY $twin.tags.x," + byMinute,
+		"WITH a AS (SELECT TopOne() OVER (ORDER BY v) AS r FROM devices GROUP BY" + byMinute + "), b AS (SELECT r.* FROM a) SELECT $twin.tags.x FROM b",
+	} {
+		if _, err := Compile(script, Options{}); err == nil || !strings.Contains(err.Error(), "have no twin; select $twin.tags.x in") {
+			t.Errorf("%s: %v", script, err)
 		}
 	}
 }

@@ -23,8 +23,6 @@ type UserFunction struct {
 	Codec bool
 	// Decoder is set for the decoder of a pipeline's payloads: see [NewDecoder].
 	Decoder bool
-	// Rules is the version of the rules by which the query was compiled.
-	Rules windows.Rules
 }
 
 // String returns the name by which a query calls the function.

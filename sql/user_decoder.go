@@ -13,20 +13,20 @@ var commentLine = regexp.MustCompile(`(?m)^\s*//.*`)
 //
 // Unlike a function of a query, a decoder gets whatever a device sends. So the engine also limits its
 // steps, and every limit that depends on the call alone is an ordinary error, not a [Runaway].
-func NewDecoder(code string, rules windows.Rules) *UserFunction {
+func NewDecoder(code string) *UserFunction {
 	f := &UserFunction{
-		Name: "decoder", Code: code, Hash: hashOf(code) + "+decoder", Decoder: true, Rules: windows.Rules4,
+		Name: "decoder", Code: code, Hash: hashOf(code) + "+decoder", Decoder: true,
 		RegExpStatics: strings.Contains(code, "RegExp"), Base64: base64Name.MatchString(code),
 	}
-	if rules.OrNewest() >= windows.Rules5 && UsesNode(code) {
+	if UsesNode(code) {
 		f.Hash += withNode
 		f.provideNode()
 	}
-	if rules.OrNewest() >= windows.Rules6 && UsesIntl(code) {
+	if UsesIntl(code) {
 		f.Hash, f.Intl = f.Hash+withIntl, true
 	}
 	// A test for a module that is commented out does not guard the code's use of exports.
-	if rules.OrNewest() >= windows.Rules6 && !f.Module && needsModule(commentLine.ReplaceAllString(code, "")) {
+	if !f.Module && needsModule(commentLine.ReplaceAllString(code, "")) {
 		f.Hash, f.Module = f.Hash+"+module", true
 	}
 	return f

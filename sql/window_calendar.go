@@ -18,9 +18,6 @@ func (c *compiler) windowEdges(w *syntax.WindowDef) (def *windows.Window, err er
 	offset := *cmp.Or(w.Offset, &syntax.Span{Unit: syntax.UnitDay})
 	for _, s := range []syntax.Span{w.Size, w.Hop, offset} {
 		if s.Unit.OfCalendar() {
-			if err := c.requires(windows.Rules5, s.Pos, "a window with the unit "+s.Unit.String()); err != nil {
-				return nil, err
-			}
 			def.Origin = windows.Origin // weeks start on Monday, and the Unix epoch is a Thursday
 		}
 	}
@@ -32,7 +29,7 @@ func (c *compiler) windowEdges(w *syntax.WindowDef) (def *windows.Window, err er
 			return nil, err
 		}
 	}
-	if def.Zone, err = c.windowZone(w, def.Size); err != nil {
+	if def.Zone, err = c.windowZone(w); err != nil {
 		return nil, err
 	}
 	return def, setOffset(def, offset)
@@ -72,21 +69,15 @@ func setOffset(def *windows.Window, s syntax.Span) (err error) {
 	return nil
 }
 
-// windowZone returns the time zone of a window of this size, or nil if it has none.
-func (c *compiler) windowZone(w *syntax.WindowDef, size windows.Tick) (windows.Zone, error) {
+// windowZone returns the time zone of a window, or nil if it has none.
+func (c *compiler) windowZone(w *syntax.WindowDef) (windows.Zone, error) {
 	if w.Zone == nil {
 		return nil, nil
-	}
-	if w.Kind == syntax.Hopping || size%windows.Day != 0 {
-		if err := c.requires(windows.Rules5, w.Zone.Pos, "a time zone for a window other than tumbling days"); err != nil {
-			return nil, err
-		}
 	}
 	zone, ok := timezone.Find(w.Zone.Value.Str())
 	if !ok {
 		return nil, unknownZone(w.Zone, w.Zone.Value.Str())
 	}
-	c.usesNew("a window in a time zone")
 	c.q.windowNames.zone = w.Zone.Value.Str()
 	return zone, nil
 }

@@ -43,9 +43,6 @@ func TestBoundsOfCalendarWindows(t *testing.T) {
 			t.Errorf("%s has the plan of another window", window)
 		}
 		plans[plan] = true
-		if _, err := Compile(countBy+window, Options{Rules: windows.Rules4}); err == nil || !strings.Contains(err.Error(), "needs version 5") {
-			t.Errorf("%s with older rules: %v", window, err)
-		}
 	}
 }
 

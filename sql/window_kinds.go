@@ -99,7 +99,6 @@ func (u *compilation) lowerKeyedWindow(q *syntax.Select, _ *step) (*syntax.Selec
 		return nil, starWithGroups(q.Items[i].Pos)
 	}
 	w := *q.Group[at].Windows[0]
-	u.usesNew(w.Kind.String())
 	keys := w.By
 	if keys == nil {
 		for _, g := range q.Group {

@@ -47,9 +47,7 @@ func TestWindowsThatGiveDifferentRowsHaveDifferentPlans(t *testing.T) {
 		if other, ok := seen[q.Hash()]; ok {
 			t.Errorf("%s has the plan of %s", window, other)
 		}
-		if seen[q.Hash()] = window; (q.NewFeature == "") != (window == "Tumbling(day, 1)") {
-			t.Errorf("%s has the new feature %q", window, q.NewFeature)
-		}
+		seen[q.Hash()] = window
 	}
 	a, b := compileOne(t, countBy+"Tumbling(day, 1) AT TIME ZONE 'Europe/Rome'"), compileOne(t, countBy+"TumblingWindow(Duration(day, 1), 'Europe/Rome')")
 	if a.Hash() != b.Hash() || compileOne(t, a.String()).Hash() != a.Hash() || !a.TwoStages {

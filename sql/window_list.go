@@ -38,7 +38,6 @@ func (u *compilation) expandWindows(q *syntax.Select) (all []*syntax.Select, err
 	if at < 0 || !q.Group[at].Multi {
 		return nil, nil
 	}
-	u.usesNew("Windows(…)")
 	list := q.Group[at].Windows
 	if len(list) > maxListedWindows {
 		return nil, syntax.ErrorAt(list[maxListedWindows].Pos, "", "Windows(…) has more than %d windows; split the query", maxListedWindows)
@@ -78,7 +77,6 @@ func (c *compiler) windowID(x *syntax.Call) (code, error) {
 	if !c.windowed {
 		return code{}, syntax.ErrorAt(x.Pos, "", "%s is allowed only in SELECT and HAVING of a query that groups by a window", syntax.WindowIDText)
 	}
-	c.usesNew(syntax.WindowIDText)
 	id := c.q.windowNames.id
 	return code{eval: func(*Env) windows.Value { return id }, on: onWindow}, nil
 }

@@ -74,11 +74,6 @@ type Aggregate struct {
 	// Text has Min and Max order all text by its bytes; without it, text that is
 	// a number or a time is ordered as that value.
 	Text bool
-	// Unquotes gives Min and Max their meaning before Rules4: a text that is a number comes out as
-	// that number, and of two spellings of one value the first is kept.
-	Unquotes bool
-	// NumbersFirst gives Max its meaning since Rules5: the value with the lower [Tier] wins.
-	NumbersFirst bool
 	// Share is which part of the numbers a percentile has at or below it, from 0 to 1; Desc
 	// counts from the greatest.
 	Share float64
@@ -88,8 +83,6 @@ type Aggregate struct {
 	Limit int
 	// LargestStep is the most that the counter of Increase can rise between two readings, or 0 for no limit.
 	LargestStep float64
-	// SkipsGlitches gives Increase its meaning since Rules7. Modulus and Backwards need it.
-	SkipsGlitches bool
 	// Modulus is the value at which the counter of Increase wraps, or 0. Backwards says that a drop is a negative step.
 	Modulus   float64
 	Backwards bool

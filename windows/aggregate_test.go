@@ -78,8 +78,8 @@ func TestAggregateNumbers(t *testing.T) {
 	}
 }
 
-// Semantics 7: text that is a number orders as that number, below all other text. Before Rules4,
-// such a text also comes out as the number.
+// Semantics 7: text that is a number orders as that number, goes before all other text, and
+// comes out unchanged.
 func TestExtremesOfNumbersInQuotes(t *testing.T) {
 	s, b, f := StringOf, BigintOf, FloatOf
 	for _, c := range []struct {
@@ -88,18 +88,18 @@ func TestExtremesOfNumbersInQuotes(t *testing.T) {
 		least, most      Value
 		leastAs, greatAs Value // where the query casts to text
 	}{
-		{"quoted", []Value{s("9.5"), s("10.2"), s("-3")}, b(-3), f(10.2), s("-3"), s("9.5")},
-		{"beside numbers", []Value{s("9.5"), b(10), f(8.5)}, f(8.5), b(10), f(8.5), s("9.5")},
-		{"beside other text", []Value{s("100"), s("Z"), s("a"), s("20")}, b(20), s("a"), s("100"), s("a")},
-		{"first of equals", []Value{s("1.0"), s(" 1 "), b(1)}, f(1), f(1), b(1), s("1.0")},
-		{"beyond float", []Value{s("9007199254740992"), s("9007199254740993")}, b(9007199254740992), b(9007199254740993), s("9007199254740992"), s("9007199254740993")},
-		{"no numbers", []Value{s("NaN"), s("0x10"), s(""), s("5")}, b(5), s("NaN"), s(""), s("NaN")},
-		{"beyond bigint", []Value{s("89014103211118510720"), s("7")}, b(7), s("89014103211118510720"), s("7"), s("89014103211118510720")},
+		{"quoted", []Value{s("9.5"), s("10.2"), s("-3")}, s("-3"), s("10.2"), s("-3"), s("9.5")},
+		{"beside numbers", []Value{s("9.5"), b(10), f(8.5)}, f(8.5), b(10), f(8.5), b(10)},
+		{"beside other text", []Value{s("100"), s("Z"), s("a"), s("20")}, s("20"), s("100"), s("100"), s("a")},
+		{"number among equals", []Value{s("1.0"), s(" 1 "), b(1)}, b(1), b(1), b(1), b(1)},
+		{"beyond float", []Value{s("9007199254740992"), s("9007199254740993")}, s("9007199254740992"), s("9007199254740993"), s("9007199254740992"), s("9007199254740993")},
+		{"no numbers", []Value{s("NaN"), s("0x10"), s(""), s("5")}, s("5"), s("5"), s(""), s("NaN")},
+		{"beyond bigint", []Value{s("89014103211118510720"), s("7")}, s("7"), s("89014103211118510720"), s("7"), s("89014103211118510720")},
 		{"times", []Value{s("2025-10-26T02:50+02:00"), s("2025-10-26T02:10+01:00")},
 			s("2025-10-26T02:50+02:00"), s("2025-10-26T02:10+01:00"), s("2025-10-26T02:10+01:00"), s("2025-10-26T02:50+02:00")},
 	} {
 		for _, asText := range []bool{false, true} {
-			o, err := New(Options{Window: Window{Size: 30, Hop: 10}, Aggregates: []Aggregate{{Kind: Min, Text: asText, Unquotes: true}, {Kind: Max, Text: asText, Unquotes: true}}})
+			o, err := New(Options{Window: Window{Size: 30, Hop: 10}, Aggregates: []Aggregate{{Kind: Min, Text: asText}, {Kind: Max, Text: asText}}})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -123,7 +123,7 @@ func TestExtremesOfNumbersInQuotes(t *testing.T) {
 // State whose extremes were kept when all text was ordered by its bytes goes on.
 func TestExtremesKeptAsTextAreMerged(t *testing.T) {
 	options := func(asText bool) Options {
-		return Options{Window: Window{Size: 10, Hop: 10}, Aggregates: []Aggregate{{Kind: Max, Text: asText, Unquotes: true}}}
+		return Options{Window: Window{Size: 10, Hop: 10}, Aggregates: []Aggregate{{Kind: Max, Text: asText}}}
 	}
 	old, _ := New(options(true))
 	for _, v := range []string{"9.5", "10.2"} {
@@ -142,7 +142,7 @@ func TestExtremesKeptAsTextAreMerged(t *testing.T) {
 	rows := 0
 	_ = o.Fire(11, func(r *Result) error {
 		rows++
-		if got := &r.Values[0]; got.Kind() != Bigint || got.Bigint() != 10 {
+		if got := &r.Values[0]; got.Str() != "10" {
 			t.Errorf("the greatest is %s", show(got))
 		}
 		return nil

@@ -17,10 +17,7 @@ type column struct {
 	recent recentNumbers
 	// countsRepeats says that an aggregate needs to know how often each value came.
 	countsRepeats bool
-	// unquotes and numbersFirst: see [Aggregate].
-	unquotes, numbersFirst bool
-	// legacy and reorder: see [Operator.SetLegacy].
-	legacy  bool
+	// reorder: see [Options.Reorder].
 	reorder func(entry []Value) bool
 	scalars []Value // scratch space of reorderList
 	// refused by numbers and by order: the aggregates, as a bit set, that can't
@@ -112,10 +109,10 @@ func columnsOf(aggs []Aggregate) []column {
 			cols[c].parts |= partMoments
 		case Min:
 			cols[c].parts |= partMin
-			cols[c].text, cols[c].unquotes, cols[c].numbersFirst = a.Text, a.Unquotes, a.NumbersFirst
+			cols[c].text = a.Text
 		case Max:
 			cols[c].parts |= partMax
-			cols[c].text, cols[c].unquotes, cols[c].numbersFirst = a.Text, a.Unquotes, a.NumbersFirst
+			cols[c].text = a.Text
 		case CountDistinct, PercentileCont, PercentileDisc, Lowest, Collect, ApproxDistinct, ApproxPercentile, MostFrequent:
 			cols[c].keep(a)
 		}
@@ -295,7 +292,7 @@ func addInt(w []uint64, x int128) {
 func (c *column) addWide(w []uint64, v *Value, t *texts) (refused uint64) {
 	w[0]++
 	given := v
-	if v.kind == String && c.numeric != 0 && !c.legacy {
+	if v.kind == String && c.numeric != 0 {
 		n := numberOf(v)
 		v = &n
 	}

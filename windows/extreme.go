@@ -40,12 +40,16 @@ func extremeRank(k Kind) int {
 	return 4
 }
 
-// Tier returns the byte that precedes an inverted value in a descending sort key since Rules5. Types
+// Tier returns the byte that precedes an inverted value in a descending sort key. Types
 // then follow each other as they do in ascending order, so that a reading such as "unavailable" is
 // never the highest. NULL stays last. Tiers are stored, so they must not be renumbered.
 func Tier(k Kind) byte {
 	return [...]byte{Bit: 1, Bigint: 1, Float: 1, Datetime: 2, String: 3, Record: 4, Array: 5, Null: 6}[k]
 }
+
+// IsTier reports whether the first byte of a descending sort key is a [Tier]. The releases up to 0.4 began such a key
+// with the inverted tag of a tuple, which is far higher.
+func IsTier(first byte) bool { return first <= Tier(Null) }
 
 // further reports whether v lies beyond old in the direction of sign. Among
 // numbers NaN lies beyond all others in both directions. Text that is a number
@@ -56,11 +60,11 @@ func Tier(k Kind) byte {
 func (c *column) further(v, old *Value, sign int) bool {
 	text, oldText := v.Str(), old.Str()
 	if !c.text && (v.kind == String || old.kind == String) {
-		a, b := c.ordering(v), c.ordering(old)
+		a, b := Ordering(v), Ordering(old)
 		v, old = &a, &b
 	}
 	if rv, ro := extremeRank(v.kind), extremeRank(old.kind); rv != ro {
-		if c.numbersFirst && Tier(v.kind) != Tier(old.kind) {
+		if Tier(v.kind) != Tier(old.kind) {
 			return rv < ro
 		}
 		return (rv-ro)*sign > 0
@@ -69,7 +73,7 @@ func (c *column) further(v, old *Value, sign int) bool {
 	if !ok {
 		return v.isNaN() && !old.isNaN()
 	}
-	if order == 0 && !c.unquotes && !c.legacy {
+	if order == 0 {
 		if text == "" || oldText == "" {
 			return oldText != ""
 		}
@@ -78,22 +82,14 @@ func (c *column) further(v, old *Value, sign int) bool {
 	return order*sign > 0
 }
 
-// Outdoes reports whether v replaces old as the minimum, or as the maximum if highest is set, by the
-// newest rules. For asText, see [Aggregate.Text]. Neither value may be NULL, a record or an array.
+// Outdoes reports whether v replaces old as the minimum, or as the maximum if highest is set.
+// For asText, see [Aggregate.Text]. Neither value may be NULL, a record or an array.
 func Outdoes(v, old *Value, highest, asText bool) bool {
-	c := column{text: asText, numbersFirst: true}
+	c := column{text: asText}
 	if highest {
 		return c.further(v, old, 1)
 	}
 	return c.further(v, old, -1)
-}
-
-// ordering returns the value by which MIN and MAX order v.
-func (c *column) ordering(v *Value) Value {
-	if c.legacy {
-		return numberOf(v)
-	}
-	return Ordering(v)
 }
 
 // Ordering returns the number or the time that a text is, and any other value unchanged.
@@ -104,23 +100,6 @@ func Ordering(v *Value) Value {
 		}
 	}
 	return numberOf(v)
-}
-
-// extremeText returns a minimum or maximum that is text.
-func (c *column) extremeText(v Value) Value {
-	if c.legacy || c.text || !c.unquotes {
-		return v
-	}
-	return Unquoted(v)
-}
-
-// Unquoted converts a value for [Aggregate.Unquotes]. A number in quotes becomes the number, except
-// for a whole number beyond bigint, such as the ID of a SIM card, which would lose digits.
-func Unquoted(v Value) Value {
-	if n := numberOf(&v); n.kind != Float || strings.ContainsAny(v.Str(), ".eE") {
-		return n
-	}
-	return v
 }
 
 // numberOf is the number that a text is, else the value as it is.

@@ -10,8 +10,7 @@ package windows
 // wrong clock and would end every window; it counts as Idle.
 //
 // Each look that is in force is journaled, so that a replay judges by the same.
-// The zero Guard is none: what was committed before there were any is replayed
-// by the rule of then, which is rising.
+// The zero Guard is none, and lets every timestamp count as it is.
 type Guard struct{ Wall, Idle Tick }
 
 // GuardEvery is how old a look must be before a newer one takes its place. A
@@ -45,20 +44,8 @@ func (t *Timeline) ArrivalOf(stamp Tick, byLog bool) Tick {
 }
 
 func (t *Timeline) judge(stamp Tick, byLog bool) Tick {
-	switch {
-	case t.guard == Guard{}:
-		return t.rising(stamp)
-	case byLog:
+	if byLog || t.guard == (Guard{}) {
 		return stamp
 	}
 	return max(t.arrival, t.guard.Idle)
-}
-
-// rising is the rule of the releases that journaled no looks: the arrival clock
-// rises by at most the early tolerance a record, the first one excepted.
-func (t *Timeline) rising(stamp Tick) Tick {
-	if t.arrival == Unset {
-		return stamp
-	}
-	return min(stamp, t.arrival+t.policy.Early)
 }

@@ -15,7 +15,7 @@ func TestALeadAdvancesASharedWatermarkAtMostToTheArrival(t *testing.T) {
 		"a second":          {limited, ByEvent, Second, a - disorder},
 		"more":              {limited, ByEvent, Second + 1, a - late},
 		"a timeline by key": {limited, ByEventPerKey, Minute, a + Minute - disorder},
-		"earlier rules":     {Leads{}, ByEvent, Minute, a + Minute - disorder},
+		"without a limit":   {Leads{}, ByEvent, Minute, a + Minute - disorder},
 		"during a switch":   {Leads{Limited: true, From: a + Second}, ByEvent, Minute, a + Second},
 	} {
 		line, key := NewTimeline(Policy{Late: late, OutOfOrder: disorder, Early: Hour, Leads: c.leads}, c.mode), []byte("k")

@@ -308,6 +308,8 @@ func (g *modelGroup) checkExtremes(fail func(string, any), got []Value) {
 		}
 		return ""
 	}
+	tier := func(order string) byte { return max(order[0], '2') } // MAX prefers bits and numbers to times, and those to text
+
 	lo, hi := "", ""
 	for i := range g.values {
 		o := order(&g.values[i])
@@ -317,7 +319,7 @@ func (g *modelGroup) checkExtremes(fail func(string, any), got []Value) {
 		if lo == "" || o < lo {
 			lo = o
 		}
-		if o > hi {
+		if hi == "" || tier(o) < tier(hi) || (tier(o) == tier(hi) && o > hi) {
 			hi = o
 		}
 	}

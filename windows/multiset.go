@@ -251,7 +251,7 @@ func (c *column) ownMultiset(w []uint64, t *texts) *multiset {
 }
 
 // keepsFloats reports whether the multiset tells 8.0 from 8.
-func (c *column) keepsFloats() bool { return !c.sets && !c.legacy }
+func (c *column) keepsFloats() bool { return !c.sets }
 
 // keepValue adds the value of a record.
 func (c *column) keepValue(w []uint64, v *Value, t *texts) {

@@ -20,8 +20,8 @@ const (
 	MaxWholeList = 100_000
 )
 
-// result evaluates an aggregate. With quoted, percentiles count numbers in quotes, too.
-func (m *multiset) result(f *finisher, quoted bool) (Value, error) {
+// result evaluates an aggregate. Percentiles count numbers in quotes, too.
+func (m *multiset) result(f *finisher) (Value, error) {
 	if m.over {
 		return Value{}, ErrManyValues
 	}
@@ -36,7 +36,7 @@ func (m *multiset) result(f *finisher, quoted bool) (Value, error) {
 	case MostFrequent:
 		return m.mostFrequent(f.desc), nil
 	}
-	values, n := m.numbers(quoted && m.form == nil)
+	values, n := m.numbers(m.form == nil)
 	numberAt := func(place uint64) Value { return at(values, place) }
 	if m.bag != nil {
 		numberAt, n = m.bag.ranked(values)

@@ -45,9 +45,8 @@ type Options struct {
 	// faster and smaller, but only another such operator can read its partials and its state.
 	Finite bool
 
-	// Legacy starts the operator with the rules of the builds up to f558cfa9, and Reorder, by
-	// argument, converts the list entries that they wrote: see [Operator.SetLegacy].
-	Legacy  bool
+	// Reorder has, by argument, the function that converts a stored entry of an ordered list to the present
+	// encoding, or nil.
 	Reorder []func(entry []Value) (changed bool)
 
 	// Prefix starts every key in the store and in scratch space.
@@ -102,7 +101,7 @@ func New(o Options) (*Operator, error) {
 	for i := range op.sh.cols {
 		c := &op.sh.cols[i]
 		c.bags = o.Finite && c.sets && c.form == nil
-		if c.legacy = o.Legacy; c.arg < len(o.Reorder) {
+		if c.arg < len(o.Reorder) {
 			c.reorder = o.Reorder[c.arg]
 		}
 	}

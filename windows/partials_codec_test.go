@@ -22,7 +22,8 @@ func TestPartialFormat(t *testing.T) {
 		{"bigints", []Value{BigintOf(5), BigintOf(-70)}, head + "25" + "02" + "02" + "8101" + "00" + "0a" + "00"},
 		{"beyond bigint", []Value{BigintOf(math.MaxInt64), BigintOf(1)}, head + "25" + "02" + "02" + "ffffffffffffffffff01" + "02" + "feffffffffffffffff01" + "00"},
 		{"floats", []Value{FloatOf(1), FloatOf(2)}, head + "26" + "02" + "02" + "0000000000000840" + "00" + "0000000000000040" + "00"},
-		{"texts", []Value{BigintOf(1), StringOf("ab")}, head + "27" + "02" + "02" + "01" + "808608" + "02" + "00" + "026162" + "00"},
+		{"a number and text", []Value{BigintOf(1), StringOf("ab")}, head + "27" + "02" + "02" + "01" + "808208" + "02" + "00" + "02" + "00"},
+		{"texts", []Value{StringOf("a"), StringOf("ab")}, head + "27" + "02" + "02" + "00" + "8006" + "026162" + "00"},
 	} {
 		args := opt
 		args.Partials = true

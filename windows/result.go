@@ -159,9 +159,9 @@ func (c *column) result(f *finisher, m mode, w []uint64, t *texts) (Value, error
 	case Sum, Avg:
 		return c.total(m, w).value(f)
 	case CountDistinct, PercentileCont, PercentileDisc, Lowest, Collect, ApproxDistinct, ApproxPercentile, MostFrequent:
-		v, err := c.multisetOf(w, t).result(f, !c.legacy)
+		v, err := c.multisetOf(w, t).result(f)
 		givesValue := f.kind == PercentileDisc || f.kind == MostFrequent
-		if givesValue && w[2]&metaFloat != 0 && !c.legacy {
+		if givesValue && w[2]&metaFloat != 0 {
 			v = exactFloat(v) // the multiset has one entry for 8 and 8.0
 		}
 		return v, err
@@ -181,11 +181,8 @@ func (c *column) extreme(m mode, w []uint64, narrow, wide int, shift uint, t *te
 		return FloatOf(f64(w[narrow]))
 	}
 	k := Kind(w[2] >> shift)
-	switch k {
-	case Null:
+	if k == Null {
 		return Value{}
-	case String:
-		return c.extremeText(t.value(k, w[wide]))
 	}
 	return t.value(k, w[wide])
 }

@@ -72,9 +72,6 @@ func (s *Stage) run(t *Table, row *stage.Row, timerName string, outdated bool) e
 	if d.Outcome.Returned {
 		s.report(remark.IgnoredResult)
 	}
-	if d.Outcome.RoundedKey {
-		s.report(remark.RoundedKey)
-	}
 	in.state = d.Outcome.State
 	for _, c := range d.Outcome.Timers {
 		if c.Delay == 0 {

@@ -47,7 +47,7 @@ func (s *Stage) anomaly(c *sql.AnalyticCall, t *track) windows.Value {
 	}
 	risk := (100 - c.Confidence) / 100
 	if c.Kind == sql.AnalyticSpikeAndDip {
-		p, above := tailProbability(s.numbers, x, c.Robust)
+		p, above := tailProbability(s.numbers, x)
 		return verdict(p < risk && (above && c.Spikes || !above && c.Dips), windows.FloatOf(p))
 	}
 	if t.martingales == nil {
@@ -72,10 +72,10 @@ func verdict(isAnomaly bool, score windows.Value) windows.Value {
 //
 // The bandwidth follows Silverman's rule, but estimates the standard deviation from the mean
 // absolute deviation, which a spike inflates less. A glitch such as 32767 would still hide all spikes
-// until it left the history. So if robust is set, the deviation counts for no more than the distance
+// until it left the history. So the deviation counts for no more than the distance
 // between the quartiles, which ignores the extremes. For ordinary noise, that distance is the larger
-// of the two. The history is sorted then.
-func tailProbability(history []float64, x float64, robust bool) (p float64, above bool) {
+// of the two. The history gets sorted.
+func tailProbability(history []float64, x float64) (p float64, above bool) {
 	// Each term is scaled down before it is added, so that sums of huge values cannot overflow.
 	n := float64(len(history))
 	var mean, deviation float64
@@ -85,11 +85,9 @@ func tailProbability(history []float64, x float64, robust bool) (p float64, abov
 	for _, v := range history {
 		deviation += math.Abs(v/4-mean) / n
 	}
-	if robust {
-		slices.Sort(history)
-		quarter := len(history) / 4
-		deviation = min(deviation, history[len(history)-1-quarter]/4-history[quarter]/4)
-	}
+	slices.Sort(history)
+	quarter := len(history) / 4
+	deviation = min(deviation, history[len(history)-1-quarter]/4-history[quarter]/4)
 	bandwidth := 1.06 * math.Sqrt(math.Pi/2) * math.Pow(n, -0.2) * deviation
 	var upper, lower float64
 	for _, v := range history {

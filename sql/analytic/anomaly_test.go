@@ -13,7 +13,6 @@ import (
 func detector(kind sql.AnalyticKind, confidence float64, history int64) sql.AnalyticCall {
 	c := call(kind, windows.Tick(history+1)*windows.Second, history)
 	c.Confidence, c.Spikes, c.Dips, c.SkipNulls = confidence, true, true, true
-	c.Robust = kind == sql.AnalyticSpikeAndDip
 	return c
 }
 
@@ -53,12 +52,10 @@ func TestSpikesAndDipsFollowTheMode(t *testing.T) {
 func TestGlitchesDoNotHideALaterSpike(t *testing.T) {
 	for _, glitches := range []map[int]float64{{40: 32767}, {40: 1e300}, {40: 32767, 41: -32768, 42: -32768, 43: -32768, 44: -32768}} {
 		value := func(i int) float64 { return 20 + float64(i%5)/10 + glitches[i] + map[int]float64{90: 40}[i] }
-		for robust, want := range map[bool][]int{true: {40, 90}, false: {40}} {
-			d := detector(sql.AnalyticSpikeAndDip, 95, 120)
-			d.Dips, d.Robust = false, robust
-			if got := anomalies(t, d, 100, value); !slices.Equal(got, want) {
-				t.Errorf("glitches %v, robust %t: got %v, want %v", glitches, robust, got, want)
-			}
+		d := detector(sql.AnalyticSpikeAndDip, 95, 120)
+		d.Dips = false
+		if got, want := anomalies(t, d, 100, value), []int{40, 90}; !slices.Equal(got, want) {
+			t.Errorf("glitches %v: got %v, want %v", glitches, got, want)
 		}
 	}
 }
@@ -66,7 +63,7 @@ func TestGlitchesDoNotHideALaterSpike(t *testing.T) {
 func TestTailProbabilityOfTwoValues(t *testing.T) {
 	// The mean absolute deviation is 1, so the bandwidth is 1.06 * sqrt(pi/2) * 2^-0.2 = 1.15654.
 	// The distances are 2.59395 and 0.86465 bandwidths, with the tails 0.004744 and 0.193616.
-	if p, above := tailProbability([]float64{-1, 1}, 2, true); !above || math.Abs(p-0.19836) > 1e-4 {
+	if p, above := tailProbability([]float64{-1, 1}, 2); !above || math.Abs(p-0.19836) > 1e-4 {
 		t.Errorf("got %v and %t", p, above)
 	}
 }

@@ -46,7 +46,7 @@ func (s *Stage) rank(c *sql.AnalyticCall, t *track) {
 		for q.len > 0 && s.err == nil {
 			e := s.back(q)
 			// With one level, a copy of an entry can take its place. That keeps a constant series short.
-			if bytes.Compare(rankedOf(e.payload).key, key) <= 0 && (last > 0 || !bytes.Equal(e.payload, s.payload)) {
+			if bytes.Compare(presentKey(c, rankedOf(e.payload).key), key) <= 0 && (last > 0 || !bytes.Equal(e.payload, s.payload)) {
 				break
 			}
 			if level < last {
@@ -70,12 +70,8 @@ func (s *Stage) makeRanked(c *sql.AnalyticCall) bool {
 			return false
 		}
 		desc := c.Aggregate.Kind == windows.Max
-		key = appendSortKey(key, v, sql.AnalyticOrder{Desc: desc, Text: c.Aggregate.Text, NumbersFirst: c.Aggregate.NumbersFirst})
-		switch {
-		case c.Aggregate.Text || v.Kind() != windows.String:
-		case c.Aggregate.Unquotes:
-			v = windows.Unquoted(v)
-		default: // as in a window, the text decides between two spellings of one value
+		key = appendSortKey(key, v, sql.AnalyticOrder{Desc: desc, Text: c.Aggregate.Text})
+		if !c.Aggregate.Text && v.Kind() == windows.String { // as in a window, the text decides between two spellings of one value
 			key = appendSortKey(key, v, sql.AnalyticOrder{Desc: desc, Text: true})
 		}
 	}
@@ -92,7 +88,7 @@ func appendSortKey(dst []byte, v windows.Value, o sql.AnalyticOrder) []byte {
 	if !o.Text {
 		v = windows.Ordering(&v)
 	}
-	if o.Desc && o.NumbersFirst {
+	if o.Desc {
 		dst = append(dst, windows.Tier(v.Kind()))
 	}
 	at := len(dst)
@@ -123,7 +119,7 @@ func (s *Stage) collectTop(c *sql.AnalyticCall, t *track) windows.Value {
 		room := len(t.queues) - level
 		for e := range s.all(&t.queues[level]) {
 			r := rankedOf(e.payload)
-			r.level = level
+			r.key, r.level = presentKey(c, r.key), level
 			candidates = append(candidates, r)
 			if room--; room == 0 {
 				break

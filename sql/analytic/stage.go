@@ -115,7 +115,7 @@ func (s *Stage) take(row *stage.Row) error {
 	}
 	for i := range s.calls {
 		c := &s.calls[i]
-		if c.Aggregate.NumbersFirst && !c.Aggregate.Text && s.counts(c) {
+		if c.Kind == sql.AnalyticExtreme && !c.Aggregate.Text && s.counts(c) {
 			s.doubts[i].Extreme(s.remarks, &row.Values[c.Value], row.Key)
 		}
 		s.results = append(s.results, s.evaluate(c, &e.Value[i]))

@@ -40,8 +40,10 @@ func TestAggregatesOfUnusualValues(t *testing.T) {
 		{"an infinite sum passes", aggregate(windows.Sum, 2), []windows.Value{float(1e308), float(1e308), float(0)},
 			"1e+308f|NULL|1e+308f", []string{"SUM: the aggregate's result is not a finite number"}},
 		{"a large mean does not hide the variance", aggregate(windows.Var, 9), []windows.Value{float(1e15 + 1), float(1e15 + 2), float(1e15 + 3)}, "NULL|0.5f|1f", nil},
-		{"text orders as numbers and times", aggregate(windows.Max, 9), []windows.Value{text("9"), text("10"), text("2024-01-01T02:50:00+02:00"), text("2024-01-01T02:10:00+01:00"), windows.ArrayOf(nil)},
-			`"9"|"10"|"2024-01-01T02:50:00+02:00"|"2024-01-01T02:10:00+01:00"|"2024-01-01T02:10:00+01:00"`, []string{"MAX: a record or an array has no order"}},
+		{"text orders as numbers", aggregate(windows.Max, 9), []windows.Value{text("9"), text("10"), text("2024-01-01T02:50:00+02:00"), text("off")},
+			`"9"|"10"|"10"|"10"`, nil},
+		{"text orders as times", aggregate(windows.Max, 9), []windows.Value{text("2024-01-01T02:50:00+02:00"), text("2024-01-01T02:10:00+01:00"), windows.ArrayOf(nil)},
+			`"2024-01-01T02:50:00+02:00"|"2024-01-01T02:10:00+01:00"|"2024-01-01T02:10:00+01:00"`, []string{"MAX: a record or an array has no order"}},
 		{"a cast orders as text", asText, []windows.Value{text("10"), text("9"), text("9\x00")}, `"10"|"9"|"9\x00"`, nil},
 	} {
 		r := newRig(t, 1<<30, c.call)

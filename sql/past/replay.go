@@ -25,7 +25,7 @@ import (
 //
 // Such a replay is a [run] with these differences:
 //
-//   - The script is compiled as a pipeline's, under its stored rules, and may have several outputs.
+//   - The script is compiled as a pipeline's, and may have several outputs.
 //   - Each leaf selects records by its own event time, whenever they arrived: see leaf.replay.
 //   - Nothing is cut at the edges of the range. The replay reads all that the wanted windows depend on, and
 //     drops the rows of other windows.
@@ -43,7 +43,7 @@ func CompilePipeline(d pipeline.Definition, schemas payload.Schemas) (*Pipeline,
 	d = d.EnsureDefaults()
 	queries, err := sql.Compile(d.Query, sql.Options{
 		Replay: true, SinglePartition: true, PartitionKey: d.DeviceKey(), Inputs: d.Inputs.Map(), Outputs: d.Outputs.Map(),
-		Functions: d.Functions.Map(), References: d.References.Names(), TopicReferences: d.References.OfTopics(), Rules: d.Rules,
+		Functions: d.Functions.Map(), References: d.References.Names(), TopicReferences: d.References.OfTopics(),
 	})
 	if err != nil {
 		return nil, err

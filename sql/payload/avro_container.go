@@ -43,9 +43,6 @@ type container struct {
 func (c *containerReader) convert(file []byte, out *converted, limit int) (container, *Error) {
 	r := newAvroReader(file, out)
 	h := c.header(&r)
-	if r.err == nil && out.earlier && h.refusal != nil {
-		r.fail("%v", h.refusal)
-	}
 	records := newAvroReader(file, out)
 	if limit > MaxDecompressed {
 		records.values += ValuesPerByte * limit // a user's own file may be compressed very well

@@ -20,14 +20,14 @@ const maxAvroName = 255
 // A device chooses the schema of its container file, so parsing must take time and memory in proportion to
 // the text. The library needs exponential time to check some defaults, and expands every alias. The reader
 // uses neither, so they are removed first. That also admits the invalid defaults that Java has long accepted.
-func parseAvro(cache *avro.SchemaCache, text string, lax bool) (*avro.Schema, error) {
+func parseAvro(cache *avro.SchemaCache, text string) (*avro.Schema, error) {
 	var tree any
 	d := json.NewDecoder(strings.NewReader(text))
 	d.UseNumber()
 	if err := d.Decode(&tree); err != nil || d.More() {
 		return nil, errors.New("its text is not JSON")
 	}
-	if err := pruneAvro(tree, lax); err != nil {
+	if err := pruneAvro(tree); err != nil {
 		return nil, err
 	}
 	pruned, err := json.Marshal(tree)
@@ -38,7 +38,7 @@ func parseAvro(cache *avro.SchemaCache, text string, lax bool) (*avro.Schema, er
 }
 
 // pruneAvro removes the attributes that the reader does not use from a schema or a field.
-func pruneAvro(node any, lax bool) error {
+func pruneAvro(node any) error {
 	list, _ := node.([]any)
 	attributes, _ := node.(map[string]any)
 	for _, key := range []string{"name", "namespace"} {
@@ -53,14 +53,12 @@ func pruneAvro(node any, lax bool) error {
 			delete(attributes, key)
 		}
 	}
-	if lax {
-		relaxAvro(attributes)
-	}
+	relaxAvro(attributes)
 	if attributes != nil {
 		list = []any{attributes["type"], attributes["fields"], attributes["items"], attributes["values"]}
 	}
 	for _, part := range list {
-		if err := pruneAvro(part, lax); err != nil {
+		if err := pruneAvro(part); err != nil {
 			return err
 		}
 	}

@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/sql/pipeline"
-	"github.com/gemello/gemello/windows"
 )
 
 func decimalOf(attributes string) string {
@@ -19,34 +18,32 @@ func digitsOf(text string) []byte {
 	return sized(append([]byte{0}, n.Bytes()...)...)
 }
 
-const refused = "run gemello pipeline upgrade"
-
-var rules6Samples = []struct {
-	fieldType     string
-	value         []byte
-	want, earlier string
+var oddSamples = []struct {
+	fieldType string
+	value     []byte
+	want      string
 }{
-	{decimalOf(`"precision":64,"scale":127`), digitsOf("215" + strings.Repeat("0", 126)), `21.5`, refused},
-	{decimalOf(`"precision":64,"scale":127`), digitsOf("2" + strings.Repeat("0", 127)), `2.0`, refused},
-	{decimalOf(`"precision":64,"scale":127`), digitsOf("8949000000000000001" + strings.Repeat("0", 127)), `8949000000000000001`, refused},
-	{decimalOf(`"scale":1`), sized(15), `1.5`, refused},
-	{decimalOf(`"precision":"4","scale":"1"`), sized(15), `1.5`, refused},
-	{decimalOf(`"precision":4,"scale":-2`), sized(0xff), `-100`, refused},
-	{decimalOf(`"precision":4,"scale":[1]`), sized(1, 2, 3), `"AQID"`, refused},
-	{decimalOf(`"precision":4,"scale":1.5`), sized(1, 2, 3), `"AQID"`, refused},
-	{`{"type":"fixed","name":"F","size":1,"logicalType":"decimal","precision":9,"scale":1}`, []byte{15}, `1.5`, refused},
-	{`[{"type":"enum","name":"E","namespace":null,"symbols":["A"]},{"type":"map","values":"test.E"}]`, slices.Concat(longs(1, 1), sized('k'), longs(0, 0)), `{"k":"A"}`, refused},
-	{`{"type":"array","items":"int","size":4,"symbols":["A"]}`, longs(1, 7, 0), `[7]`, refused},
-	{decimalOf(`"precision":19`), sized(0xfb), `-5`, `-5.0`},
-	{decimalOf(`"precision":19`), sized(make([]byte, 16)...), `0`, `0.0`},
-	{decimalOf(`"precision":19,"scale":0`), digitsOf("8949000000000000001"), `8949000000000000001`, `8.949e+18`},
-	{decimalOf(`"precision":20,"scale":0`), digitsOf("89490000000000000001"), `8.949e+19`, `8.949e+19`},
+	{decimalOf(`"precision":64,"scale":127`), digitsOf("215" + strings.Repeat("0", 126)), `21.5`},
+	{decimalOf(`"precision":64,"scale":127`), digitsOf("2" + strings.Repeat("0", 127)), `2.0`},
+	{decimalOf(`"precision":64,"scale":127`), digitsOf("8949000000000000001" + strings.Repeat("0", 127)), `8949000000000000001`},
+	{decimalOf(`"scale":1`), sized(15), `1.5`},
+	{decimalOf(`"precision":"4","scale":"1"`), sized(15), `1.5`},
+	{decimalOf(`"precision":4,"scale":-2`), sized(0xff), `-100`},
+	{decimalOf(`"precision":4,"scale":[1]`), sized(1, 2, 3), `"AQID"`},
+	{decimalOf(`"precision":4,"scale":1.5`), sized(1, 2, 3), `"AQID"`},
+	{`{"type":"fixed","name":"F","size":1,"logicalType":"decimal","precision":9,"scale":1}`, []byte{15}, `1.5`},
+	{`[{"type":"enum","name":"E","namespace":null,"symbols":["A"]},{"type":"map","values":"test.E"}]`, slices.Concat(longs(1, 1), sized('k'), longs(0, 0)), `{"k":"A"}`},
+	{`{"type":"array","items":"int","size":4,"symbols":["A"]}`, longs(1, 7, 0), `[7]`},
+	{decimalOf(`"precision":19`), sized(0xfb), `-5`},
+	{decimalOf(`"precision":19`), sized(make([]byte, 16)...), `0`},
+	{decimalOf(`"precision":19,"scale":0`), digitsOf("8949000000000000001"), `8949000000000000001`},
+	{decimalOf(`"precision":20,"scale":0`), digitsOf("89490000000000000001"), `8.949e+19`},
 }
 
-func TestRules6ReadOddSchemasAndWholeDecimals(t *testing.T) {
+func TestOddSchemasAndWholeDecimalsAreRead(t *testing.T) {
 	t.Parallel()
-	var d Decoder // its cache of containers' schemas serves both versions
-	for _, c := range rules6Samples {
+	var d Decoder
+	for _, c := range oddSamples {
 		schema, sync := recordOf(c.fieldType), make([]byte, syncBytes)
 		registered := NewSchema(SchemaText{Text: `["test.R"]`, References: []Reference{{Text: schema}}})
 		for settings, value := range map[pipeline.Payload][]byte{
@@ -54,19 +51,16 @@ func TestRules6ReadOddSchemasAndWholeDecimals(t *testing.T) {
 			{Format: pipeline.Avro, Registry: "https://registry.example.com"}: framed(1, longs(0), c.value),
 			{Format: pipeline.Avro}: slices.Concat([]byte(containerMagic), longs(1), sized([]byte("avro.schema")...), sized([]byte(schema)...), longs(0), sync, longs(1), sized(c.value...), sync),
 		} {
-			for rules, want := range map[windows.Rules]string{windows.Rules5: c.earlier, windows.Rules6: c.want} {
-				settings.DecoderRules = rules
-				f := NewFormat(settings).WithSchemas(func(uint32) (*Schema, error) { return registered, nil })
-				switch batch, err := checkConverted(t, &d, &f, value); {
-				case err != nil && (want != refused || !strings.Contains(err.Detail, refused)):
-					t.Errorf("%s as %s, version %d: %v", c.fieldType, settings, rules, err)
-				case err == nil && string(batch.Events[0].JSON) != `{"v":`+want+`}`:
-					t.Errorf("%s as %s, version %d: got %s, want %s", c.fieldType, settings, rules, batch.Events[0].JSON, want)
-				case f.Expects(value) != (settings.Schema == ""):
-					t.Errorf("%s: Expects gives %t", settings, f.Expects(value))
-				}
-				checkProjection(t, &f, value, "SELECT v INTO o FROM s")
+			f := NewFormat(settings).WithSchemas(func(uint32) (*Schema, error) { return registered, nil })
+			switch batch, err := checkConverted(t, &d, &f, value); {
+			case err != nil:
+				t.Errorf("%s as %s: %v", c.fieldType, settings, err)
+			case string(batch.Events[0].JSON) != `{"v":`+c.want+`}`:
+				t.Errorf("%s as %s: got %s, want %s", c.fieldType, settings, batch.Events[0].JSON, c.want)
+			case f.Expects(value) != (settings.Schema == ""):
+				t.Errorf("%s: Expects gives %t", settings, f.Expects(value))
 			}
+			checkProjection(t, &f, value, "SELECT v INTO o FROM s")
 		}
 	}
 }
@@ -123,7 +117,7 @@ func TestAnOddFieldDoesNotChangeHowOtherFieldsAreRead(t *testing.T) {
 }
 
 func FuzzAvroSchema(f *testing.F) {
-	for _, c := range rules6Samples {
+	for _, c := range oddSamples {
 		f.Add(c.fieldType, c.value)
 	}
 	f.Fuzz(func(t *testing.T, fieldType string, value []byte) {

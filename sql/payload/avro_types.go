@@ -21,7 +21,6 @@ type avroType struct {
 	// members are the branches of a union, or the one type of the values in an array or a map.
 	members []*avroType
 	symbols [][]byte // the JSON of an enum's symbols
-	refusal error    // of a whole schema: why the rules before windows.Rules6 do not accept it
 }
 
 type avroField struct {
@@ -98,25 +97,13 @@ var avroLogicals = map[string]struct {
 
 // compileAvro prepares a schema. The references define named types, each before its first use.
 func compileAvro(text string, references ...Reference) (*avroType, error) {
-	t, strict := buildAvro(text, references, false)
-	if strict == nil {
-		return t, nil
-	}
-	t, err := buildAvro(text, references, true)
-	if err == nil {
-		t.refusal = fmt.Errorf("%w; version 6 of the SQL rules accepts this schema, so upgrade all nodes and run gemello pipeline upgrade", strict)
-	}
-	return t, err
-}
-
-func buildAvro(text string, references []Reference, lax bool) (*avroType, error) {
 	var cache avro.SchemaCache
 	for _, r := range references {
-		if _, err := parseAvro(&cache, r.Text, lax); err != nil {
+		if _, err := parseAvro(&cache, r.Text); err != nil {
 			return nil, fmt.Errorf("the referenced Avro schema %.200q is invalid: %.300s", r.Name, err.Error())
 		}
 	}
-	schema, err := parseAvro(&cache, text, lax)
+	schema, err := parseAvro(&cache, text)
 	if err != nil {
 		return nil, fmt.Errorf("the Avro schema is invalid: %.300s", err.Error())
 	}
@@ -146,7 +133,7 @@ func (b *avroBuilder) build(n *avro.SchemaNode, namespace string) *avroType {
 		}
 		return t
 	}
-	t := &avroType{kind: kind, size: n.Size, scale: n.Scale}
+	t := &avroType{kind: kind, size: n.Size}
 	name := ""
 	if kind == avroRecord || kind == avroEnum || kind == avroFixed {
 		name = avroFullName(n.Namespace, n.Name)
@@ -188,8 +175,6 @@ func setLogical(t *avroType, n *avro.SchemaNode, name string) {
 	switch l, known := avroLogicals[cmp.Or(n.LogicalType, connectName)]; {
 	case known && l.kind == t.kind:
 		t.logical, t.perSecond = l.logical, l.perSecond
-	case n.LogicalType == "decimal" && (t.kind == avroBytes || t.kind == avroFixed):
-		t.logical = avroDecimal
 	case err == nil && (t.kind == avroBytes || t.kind == avroFixed):
 		t.logical, t.scale = avroDecimal, int(scale)
 	case n.LogicalType == "uuid" && t.kind == avroFixed && t.size == 16:

@@ -21,7 +21,6 @@ type converted struct {
 	remarks []remark.Event
 
 	maxEvents, maxSize int
-	earlier            bool // see Format.earlier
 }
 
 func (c *converted) reset(maxEvents, maxSize int) {

@@ -30,7 +30,7 @@ func (c *converted) addDecimal(digits []byte, scale int64, noFraction bool, fiel
 			small = int64(int8(b))
 		}
 	}
-	if noFraction && !c.earlier && scale == 0 && len(digits) <= 8 {
+	if noFraction && scale == 0 && len(digits) <= 8 {
 		c.text = strconv.AppendInt(c.text, small, 10)
 		return ""
 	}
@@ -45,7 +45,7 @@ func (c *converted) addDecimal(digits []byte, scale int64, noFraction bool, fiel
 	}
 	exact := fmt.Sprintf("%de%d", unscaled, -scale)
 	f, _ := strconv.ParseFloat(exact, 64) // a number beyond the range is infinite, which becomes NULL
-	if n, ok := wholeDecimal(unscaled.String(), scale); ok && !c.earlier && (noFraction || math.Abs(f) >= 1<<53) {
+	if n, ok := wholeDecimal(unscaled.String(), scale); ok && (noFraction || math.Abs(f) >= 1<<53) {
 		c.text = strconv.AppendInt(c.text, n, 10)
 		return ""
 	}

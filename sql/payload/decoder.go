@@ -53,8 +53,6 @@ type Format struct {
 	message   *protoType
 	avro      *avroType // nil: each payload has its schema, or names it
 	broken    error     // why the .proto file or the schema cannot be used
-	// earlier selects the rules before windows.Rules6, with strict Avro schemas, and floats for all decimals.
-	earlier bool
 
 	registered bool // payloads name their schemas in a registry
 	anyType    bool // see AnyRegistered
@@ -65,13 +63,12 @@ type Format struct {
 func NewFormat(p pipeline.Payload) Format {
 	p = p.EnsureDefaults()
 	f := Format{kind: p.Format, header: p.Header == "true", registered: p.Registry != ""}
-	f.earlier = p.DecoderRules.OrNewest() < windows.Rules6
 	f.delimiter, _ = utf8.DecodeRuneInString(p.Delimiter)
 	if names := p.Columns.List(); len(names) > 0 {
 		f.columns = newColumns(names)
 	}
 	if p.Decoder != "" {
-		f.decoder = sql.NewDecoder(string(p.Decoder), p.DecoderRules)
+		f.decoder = sql.NewDecoder(string(p.Decoder))
 	}
 	switch {
 	case p.Format == pipeline.Influx:
@@ -80,9 +77,6 @@ func NewFormat(p pipeline.Payload) Format {
 		f.message, f.broken = compileProto(p)
 	case p.Schema != "":
 		f.avro, f.broken = compileAvro(string(p.Schema))
-		if f.broken == nil && f.earlier {
-			f.broken = f.avro.refusal
-		}
 	}
 	return f
 }
@@ -122,10 +116,8 @@ type Batch struct {
 // A Decoder decodes payloads, one at a time. What it returns refers to the payload and to the
 // decoder's buffers, and is valid until the next call. The zero value is ready for use.
 type Decoder struct {
-	// Uncompressed turns off decompression, as earlier processing rules require.
+	// Uncompressed turns off decompression.
 	Uncompressed bool
-	// RefusesNaN leaves a bare nan or inf in JSON, which makes its event unreadable, as earlier rules require.
-	RefusesNaN bool
 	// Envelope describes the record of the current payload. It may be nil.
 	Envelope *sql.Envelope
 	// Functions runs the JavaScript decoder of a format. Without it, no such payload can be read.
@@ -159,7 +151,6 @@ func (d *Decoder) Decompressed() int { return d.inflater.total + d.container.inf
 // place of the payload.
 func (d *Decoder) Decode(f *Format) (Batch, *Error) {
 	d.out.reset(sql.MaxEvents, MaxConverted)
-	d.out.earlier = f.earlier
 	if f.kind == pipeline.JSON && d.Envelope != nil && d.Envelope.Readings != nil {
 		return d.splitReadings()
 	}
@@ -227,7 +218,7 @@ func (d *Decoder) splitJSON(text []byte) (Batch, *Error) {
 		}
 		parts, ok, err := d.splitter.Events(text)
 		validArray := ok && text[jsonscan.Space(text, 0)] == '[' // the splitter checks no other text completely
-		if !validArray && !d.RefusesNaN {
+		if !validArray {
 			if text, changed := jsonscan.NullNonFinite(text); changed {
 				return d.splitJSON(text)
 			}

@@ -7,8 +7,8 @@
 //
 // For speed, a pipeline takes plain fields of Avro records without that JSON: see [Decoder.Project].
 //
-// The result depends only on the record and the format, which includes its [Schemas]. A change of any result needs a new
-// version of the processing rules, because pipelines decode their input again when they recover.
+// The result depends only on the record and the format, which includes its [Schemas]. That matters because
+// pipelines decode their input again when they recover.
 //
 // Time and memory are bounded for each payload by [MaxDecompressed], [ValuesPerByte],
 // [MaxConverted], [sql.MaxEvents] and [jsontext.MaxDepth]. A payload that exceeds a limit gives no

@@ -80,7 +80,7 @@ func TestSplitGivesAMessageForEachEvent(t *testing.T) {
 	}
 }
 
-func TestABareNaNIsNullUnlessEarlierRulesApply(t *testing.T) {
+func TestABareNaNIsNull(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		`{"a":nan,"b":"nan"}`:          `{"a":null,"b":"nan"}`,
@@ -91,9 +91,6 @@ func TestABareNaNIsNullUnlessEarlierRulesApply(t *testing.T) {
 	} {
 		if got := decoded(new(Decoder), jsonFormat, []byte(text)); got != want {
 			t.Errorf("%s: got %s, want %s", text, got, want)
-		}
-		if got := decoded(&Decoder{RefusesNaN: true}, jsonFormat, []byte(text)); got == want {
-			t.Errorf("%s: earlier rules give %s too", text, got)
 		}
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/sql/pipeline"
-	"github.com/gemello/gemello/windows"
 )
 
 // FrameBytes is the length of Confluent's framing: a zero byte and the ID of the schema.
@@ -75,8 +74,8 @@ func (f Format) WithSchemas(s Schemas) Format {
 }
 
 // AnyRegistered returns a format that reads JSON, and framed payloads of any type of schema.
-func AnyRegistered(s Schemas, rules windows.Rules) Format {
-	return Format{registered: true, anyType: true, schemas: s, earlier: rules.OrNewest() < windows.Rules6}
+func AnyRegistered(s Schemas) Format {
+	return Format{registered: true, anyType: true, schemas: s}
 }
 
 // Expects reports whether a payload begins with a header that the format reads. If such a payload is
@@ -99,8 +98,6 @@ func (d *Decoder) decodeFramed(f *Format, id uint32) (Batch, *Error) {
 		return Batch{}, &Error{NoSchema: true, Detail: fmt.Sprintf("the payload names the schema %d, which the schema registry does not have; check that the producer uses the same registry", id)}
 	case s.broken != nil:
 		return Batch{}, malformed("cannot use the schema %d: %v", id, s.broken)
-	case f.earlier && s.avro != nil && s.avro.refusal != nil:
-		return Batch{}, malformed("cannot use the schema %d: %v", id, s.avro.refusal)
 	case s.kind != f.kind && !f.anyType:
 		return Batch{}, malformed("the schema %d is for the format %s, but the pipeline's format is %s", id, s.kind, f.kind)
 	}

@@ -61,10 +61,6 @@ type Definition struct {
 	// log. Only an edge gateway sets it, for the inputs of a pipeline module.
 	Messages bool `json:"messages,omitempty"`
 
-	// Rules is the version of the rules that gives the query its meaning; 0 is the newest. The hub
-	// sets it when it stores a definition that names none, and when it reads a stored definition.
-	Rules windows.Rules `json:"rules,omitempty" yaml:"sql_rules" print:"nonzero"`
-
 	// Shuffle says which of the hub's shuffle topics the pipeline uses, counted from 0. The hub sets it
 	// when it stores the definition.
 	Shuffle uint8 `json:"shuffle,omitempty"`
@@ -148,7 +144,6 @@ func (d *Definition) Hash(plan string) [32]byte {
 	n.References = ""                           // their data changes while the pipeline runs
 	n.StateTTL = 0                              // like the code of actors, it changes within a run
 	n.SoFar = false                             // no core reads it
-	n.Rules = 0                                 // an upgrade must not change the IDs of pipelines
 	b, err := json.Marshal(&n)
 	if err != nil {
 		panic(err) // a struct of strings and integers

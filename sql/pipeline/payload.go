@@ -8,8 +8,6 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
-
-	"github.com/gemello/gemello/windows"
 )
 
 // Source is the text of a .proto file, an Avro schema or a JavaScript decoder. In YAML and flags, it is the name
@@ -31,16 +29,11 @@ type Payload struct {
 	Decoder   Source
 	Schema    Source
 	Registry  string
-	// DecoderRules is the version of the rules under which the decoder runs and schemas are read, or 0 for the newest.
-	DecoderRules windows.Rules `json:"-"`
 }
 
 // Payload returns the payload settings, with their defaults spelled out.
 func (d *Definition) Payload() Payload {
-	p := Payload{d.Format, d.Delimiter, d.Header, d.Columns, d.Proto, d.Message, d.Precision, d.Decoder, d.Schema, d.Registry, 0}
-	if d.Decoder != "" || d.Format == Avro || d.Format == Protobuf {
-		p.DecoderRules = d.Rules
-	}
+	p := Payload{d.Format, d.Delimiter, d.Header, d.Columns, d.Proto, d.Message, d.Precision, d.Decoder, d.Schema, d.Registry}
 	return p.EnsureDefaults()
 }
 

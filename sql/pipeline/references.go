@@ -8,8 +8,6 @@ import (
 	"path"
 	"slices"
 	"strings"
-
-	"github.com/gemello/gemello/windows"
 )
 
 // MaxReferences bounds the references of one pipeline.
@@ -24,16 +22,11 @@ type Reference struct {
 	Types ColumnTypes `json:"types,omitempty"`
 	// Registry has the schemas of the topic's records. If it is empty, the pipeline's registry has them.
 	Registry string `json:"registry,omitempty"`
-	// Rules are those of the pipeline, so that both sides of a join read decimals alike. Only a hub sets them.
-	Rules windows.Rules `json:"-"`
 	// Loaded says that Rows are the data. Without it, a hub uses the data that it has stored.
 	Loaded bool `json:"loaded,omitempty"`
 	Rows   Rows `json:"-"`
 	// Warnings name the cells of the file whose types are doubtful. They stay in the process that has read it.
 	Warnings []string `json:"warnings,omitempty"`
-	// FormerDigest is the digest of the rows that the releases up to 8f530b4f made of the same file, if
-	// those rows differ. A hub recognizes by this digest that the file has not changed.
-	FormerDigest string `json:"formerDigest,omitempty"`
 }
 
 // ReferenceKey identifies a reference among those of all pipelines.
@@ -171,8 +164,7 @@ type referenceJSON struct {
 	Rows  json.RawMessage `json:"rows,omitempty"`
 	Types json.RawMessage `json:"types,omitempty"`
 
-	Registry     string `json:"registry,omitempty"`
-	FormerDigest string `json:"formerDigest,omitempty"`
+	Registry string `json:"registry,omitempty"`
 }
 
 // MarshalJSON writes an object with a member for each reference.
@@ -181,7 +173,7 @@ func (r References) MarshalJSON() ([]byte, error) {
 	for _, one := range r.List() {
 		j := referenceJSON{File: BaseName(one.File), Topic: one.Topic, Registry: one.Registry}
 		if one.Loaded {
-			j.Rows, j.FormerDigest = one.Rows.Array(), one.FormerDigest
+			j.Rows = one.Rows.Array()
 		}
 		if len(one.Types) > 0 {
 			j.Types, _ = json.Marshal(one.Types) // strings
@@ -206,7 +198,7 @@ func (r *References) UnmarshalJSON(b []byte) error {
 		if j.Types != nil {
 			err = one.Types.UnmarshalJSON(j.Types)
 		}
-		if one.FormerDigest = j.FormerDigest; one.Loaded && err == nil {
+		if one.Loaded && err == nil {
 			one.Rows, err = rowsOfArray(j.Rows, one.Types)
 		}
 		if err != nil {

@@ -36,10 +36,9 @@ func Describe(d pipeline.Definition, digest func(pipeline.Reference) string) *re
 	usual := pipeline.Default()
 	implied := pipeline.Payload{Format: d.Format, Columns: d.Columns}.EnsureDefaults()
 	usual.Delimiter, usual.Header, usual.Precision = implied.Delimiter, implied.Header, implied.Precision
-	usual.Rules = windows.NewestRules
 
 	d = d.EnsureDefaults()
-	d.Query, d.Rules = strings.TrimSpace(d.Query)+"\n", d.Rules.OrNewest()
+	d.Query = strings.TrimSpace(d.Query) + "\n"
 	d.Registry, _, _ = pipeline.ParseRegistry(d.Registry) // without credentials, or ""
 	if d.ShufflePartitions == pipeline.DefaultShufflePartitions {
 		d.ShufflePartitions = 0

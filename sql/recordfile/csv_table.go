@@ -1,7 +1,6 @@
 package recordfile
 
 import (
-	"bytes"
 	"errors"
 	"slices"
 	"strings"
@@ -17,7 +16,6 @@ type csvOptions struct {
 	usual        rune // the delimiter of a table with one column
 	allText      bool // no value is a number
 	reference    bool // see Options
-	former       bool // see Options
 	types        pipeline.ColumnTypes
 	leastColumns int // a text with fewer is errNoTable
 }
@@ -58,13 +56,12 @@ func splitCSV(b []byte, o csvOptions) (Records, error) {
 		return Records{}, err
 	}
 	var typed []referenceColumn
-	if o.reference && !o.former {
+	if o.reference {
 		if typed, err = t.referenceColumns(); err != nil {
 			return Records{}, err
 		}
 	}
 	var all Records
-	var former []byte
 	limits := Options{reference: o.reference}
 	err = t.eachRow(func(r *csvrows.Row) error {
 		b := append(make([]byte, 0, 24*len(t.columns)), '{')
@@ -74,10 +71,7 @@ func splitCSV(b []byte, o csvOptions) (Records, error) {
 			case typed == nil:
 				b = append(c.appendValue(append(b, c.member...), r.Cells[i]), ',')
 			default:
-				from := len(b) + len(c.member)
 				b = append(typed[i].appendValue(append(b, c.member...), r.Cells[i], r.Line), ',')
-				former = c.appendValue(former[:0], r.Cells[i])
-				all.retyped = all.retyped || !bytes.Equal(former, b[from:len(b)-1])
 			}
 		}
 		b[len(b)-1] = '}'

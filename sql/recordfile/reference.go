@@ -73,11 +73,6 @@ func Reference(r io.Reader, o Options) (pipeline.Reference, error) {
 	for i := range all.warnings {
 		out.Warnings = append(out.Warnings, all.warnings[i].Error()+"; write plain numbers such as 1234.5, or declare the column's type under types")
 	}
-	if o.former = true; all.retyped && len(o.Types) == 0 {
-		if former, _, err := referenceRows(text, o); err == nil {
-			out.FormerDigest = former.Digest()
-		}
-	}
 	return out, nil
 }
 

@@ -130,13 +130,6 @@ func TestDeclaredTypesApplyToJSON(t *testing.T) {
 	}
 }
 
-func TestAFileHasTheDigestOfItsFormerRows(t *testing.T) {
-	r, err := Reference(strings.NewReader("id\n4711\nfan-2"), Options{Name: "r.csv"})
-	if want := pipeline.Rows(`{"id":4711}` + "\n" + `{"id":"fan-2"}` + "\n").Digest(); err != nil || r.FormerDigest != want {
-		t.Errorf("got %q, %v, want %q", r.FormerDigest, err, want)
-	}
-}
-
 // Whatever is accepted must survive the way to a node, and load there.
 func FuzzReferenceFile(f *testing.F) {
 	for _, text := range []string{"a,b\n1,x", "sep=;\na;b\n1,5;\"x\"\"\"", "[{\"a\":[1,{\"b\":\"\\u00e9<\"}]},]", "{\"a\":1e999}\n{}", "\xff\xfea\x00,\x00b\x00"} {

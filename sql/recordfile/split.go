@@ -26,8 +26,6 @@ type Options struct {
 	// reference ends the reading at the first record that reference data has no room for. The size
 	// of a text does not bound its records, because CSV repeats the names of the columns in each.
 	reference bool
-	// former gives each cell of reference data its own type, as the releases up to 8f530b4f did.
-	former bool
 }
 
 // enough reports whether no more records need to be read.
@@ -43,7 +41,6 @@ type Records struct {
 
 	// Of reference data in CSV.
 	warnings []csvrows.Error
-	retyped  bool // Options.former would give other records
 }
 
 func (r *Records) add(text []byte, line int) {
@@ -56,7 +53,7 @@ func errorInLine(line int, format string, args ...any) error {
 
 // Split returns the records of a text in UTF-8. An error is a [csvrows.Error], also for JSON.
 func Split(text []byte, o Options) (Records, error) {
-	options := csvOptions{delimiter: o.Delimiter, usual: ',', allText: o.AllText, reference: o.reference, former: o.former, types: o.Types}
+	options := csvOptions{delimiter: o.Delimiter, usual: ',', allText: o.AllText, reference: o.reference, types: o.Types}
 	if o.extension() == ".tsv" {
 		options.usual = '\t'
 	}

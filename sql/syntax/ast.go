@@ -16,8 +16,8 @@ type Script struct {
 // Notes are what the parser has noticed about a script as a whole.
 type Notes struct {
 	Warnings []Warning
-	// Everyday is the first construct that came with [windows.Rules5] from other dialects, or nil.
-	Everyday *NameRef
+	// Borrows says that the script has an operator or a function from another dialect, such as FILTER or ILIKE.
+	Borrows bool
 	// ReadsClock says that the script calls now().
 	ReadsClock bool
 	// Parameters has the n of each literal that stands for $n. The parameters in Counts are numbers of rows
@@ -114,12 +114,12 @@ type SelectItem struct {
 	Pos       Pos
 	Star      bool
 	Qualifier []string // before .*
+	Bracketed bool     // of Qualifier: see ColumnRef
 	Expr      Expr     // of a star whose names are resolved: the record, nil for that of the source
 	Alias     string
 	// Implied says that the text has no alias, and the parser has chosen this one.
 	Implied bool
-	// Added marks the column of an APPLY that * includes. It is left out of the plan and under
-	// Env.Legacy, because * did not include it at first.
+	// Added marks the column of an APPLY that * includes. The text of a plan leaves it out.
 	Added bool
 	// Hidden marks an item such as v * 10 AS v to the right of *, whose column v comes first.
 	Hidden bool
@@ -154,8 +154,6 @@ type ApplyClause struct {
 	Alias    string
 	// Reference is set for a JOIN with reference data, whose ON is Arg.
 	Reference *ReferenceJoin
-	// FormerName says that the text has GetElements, as GetArrayElements was first called.
-	FormerName bool
 }
 
 type Join struct {
@@ -243,6 +241,8 @@ type (
 		// OrRecord says that the name is also the alias of the source and stands where a record
 		// makes sense. It means the whole record if that has no such member.
 		OrRecord bool
+		// Bracketed says that the second name is [$time] or [$tags], which is a member even after the name of a source.
+		Bracketed bool
 		// Unqualified says that the first name is followed by -> or ->>, so it is that of a column.
 		Unqualified bool
 		// Item is what the name means in the HAVING of a step, where it is an alias of that step.
@@ -259,6 +259,8 @@ type (
 	Literal struct {
 		Pos
 		Value windows.Value
+		// InPlan is nil except for true and false, which plans spell as a column: see spelled.go.
+		InPlan *ColumnRef
 	}
 
 	// UnaryExpr is -x, +x, ~x or NOT x.
@@ -391,6 +393,6 @@ func (s *Select) Aliased(x *ColumnRef) Expr {
 // IsSnapshot reports whether an item of GROUP BY is the window of all records with the same time.
 // Beside another window, System.Timestamp() is a key.
 func (s *Select) IsSnapshot(x Expr) bool {
-	t, ok := Released(x).(*Call)
+	t, ok := InPlan(x).(*Call)
 	return ok && t.Name == "System.Timestamp" && !slices.ContainsFunc(s.Group, func(g GroupItem) bool { return g.Expr == nil })
 }

@@ -93,8 +93,6 @@ func LiteralOf(x Expr) *Literal {
 	switch x := x.(type) {
 	case *Literal:
 		return x
-	case *Corrected: // true or false
-		return LiteralOf(x.Now)
 	case *UnaryExpr:
 		return LiteralOf(x.X)
 	}

@@ -34,6 +34,32 @@ const MeasuredText = "$time"
 // character, because [$time] in brackets is a field of the payload.
 const MeasuredColumn = MeasuredText + "\u2060"
 
+// builtinAfterSource returns the built-in column that the second name of a path means after the name of a source,
+// unless that name is in brackets. It returns "" for a path without such a name.
+func builtinAfterSource(path []string) string {
+	switch {
+	case len(path) == 2 && EqualNames(path[1], MeasuredText):
+		return MeasuredColumn
+	case len(path) >= 2 && EqualNames(path[1], TagsText):
+		return TagsColumn
+	}
+	return ""
+}
+
+// AfterSource returns the rest of a column's path whose first name is that of a source. There, $time and $tags
+// are the built-in columns, although the lexer has taken them for members.
+func (x *ColumnRef) AfterSource() []string {
+	if builtin := builtinAfterSource(x.Path); builtin != "" && !x.Bracketed {
+		return append([]string{builtin}, x.Path[2:]...)
+	}
+	return x.Path[1:]
+}
+
+// QualifierColumn returns the column whose members the item column.* selects.
+func (i *SelectItem) QualifierColumn() *ColumnRef {
+	return &ColumnRef{Pos: i.Pos, Path: i.Qualifier, Bracketed: i.Bracketed}
+}
+
 // StateColumn says how far the row of a window can be trusted: see package windows/doubts. Unlike $time, it is
 // an ordinary name, so a member of that name comes first. Payloads had such members before there was the column.
 const StateColumn = "$state"
@@ -56,7 +82,7 @@ const UnnamedColumn = "?column?"
 // DefaultName names a column without an alias: the last name of a column, a
 // function in lower case, else its place in the list from 1.
 func DefaultName(x Expr, i int) string {
-	switch x := Released(x).(type) {
+	switch x := InPlan(x).(type) {
 	case *ColumnRef:
 		switch x.Path[len(x.Path)-1] {
 		case TwinColumn:

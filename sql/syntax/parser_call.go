@@ -67,16 +67,16 @@ func (p *parser) isAllValues(c *Call) bool {
 
 // callClauses reads WITHIN GROUP, FILTER and OVER after a call, and returns the condition of FILTER.
 func (p *parser) callClauses(c *Call) (filter Expr, err error) {
-	if at := p.peek().Pos; p.is("WITHIN") && p.ahead(1).Upper() == "GROUP" && p.ahead(2).Is("(") {
+	if p.is("WITHIN") && p.ahead(1).Upper() == "GROUP" && p.ahead(2).Is("(") {
 		p.at += 3
-		p.noteEveryday(at, "WITHIN GROUP")
+		p.Borrows = true
 		if err := cmp.Or(p.valueOrder(c), p.needSymbol(")")); err != nil {
 			return nil, err
 		}
 	}
-	if at := p.peek().Pos; p.is("FILTER") && p.ahead(1).Is("(") && p.ahead(2).Upper() == "WHERE" {
+	if p.is("FILTER") && p.ahead(1).Is("(") && p.ahead(2).Upper() == "WHERE" {
 		p.at += 3
-		p.noteEveryday(at, "FILTER")
+		p.Borrows = true
 		if filter, err = p.expr(); err != nil {
 			return nil, err
 		}
@@ -173,13 +173,13 @@ func (p *parser) arguments(c *Call) error {
 		}
 		switch lone := t.Kind == TokenQuoted && p.at == next && !p.postgres; {
 		case lone && len(c.Args) == 1 && EqualNames(c.Name, "GetRecordPropertyValue"):
-			x = &Literal{t.Pos, windows.StringOf(t.Text)} // the name of a property is one, too
+			x = &Literal{Pos: t.Pos, Value: windows.StringOf(t.Text)} // the name of a property is one, too
 		case lone && isText(c.Name, len(c.Args), t.Text):
 			p.report(textInDoubleQuotes(t))
 		}
 		c.Args = append(c.Args, x)
 		if p.is("ORDER") && p.ahead(1).Upper() == "BY" {
-			p.noteEveryday(p.peek().Pos, "ORDER BY in a call")
+			p.Borrows = true
 			return cmp.Or(p.valueOrder(c), p.needSymbol(")"))
 		}
 		if p.postgres && len(c.Args) == 1 && p.is("FOR") {

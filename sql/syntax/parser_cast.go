@@ -60,7 +60,7 @@ func (p *parser) castType() (to castTarget, err error) {
 	_ = word == "DOUBLE" && p.word("PRECISION") || word == "CHARACTER" && p.word("VARYING")
 	unlimited := p.isSymbol("(") && p.ahead(1).Upper() == "MAX" && p.ahead(2).Is(")")
 	if plainTypes[word] == windows.Null && !(word == "NVARCHAR" && unlimited) {
-		p.noteEveryday(t.Pos, "the type "+strings.ToLower(word))
+		p.Borrows = true
 	}
 	if unlimited {
 		p.at += 3
@@ -174,7 +174,7 @@ func (p *parser) converted(at Pos, x Expr, to castTarget) (y Expr) {
 	if to.size == nil {
 		return y
 	}
-	size := &Literal{to.size.Pos, windows.BigintOf(to.size.N)}
+	size := &Literal{Pos: to.size.Pos, Value: windows.BigintOf(to.size.N)}
 	if to.Type == TypeText {
 		return CallOf(at, "LEFT", y, size)
 	}

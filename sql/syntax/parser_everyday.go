@@ -13,18 +13,11 @@ import (
 // words is reserved: each counts only where the same word as a name would be a syntax error. Most become
 // constructs that the dialect has anyway, and the others become calls.
 
-// noteEveryday notes a construct that the rules before [windows.Rules5] lack.
-func (p *parser) noteEveryday(at Pos, construct string) {
-	if p.Everyday == nil {
-		p.Everyday = &NameRef{at, construct}
-	}
-}
-
 func CallOf(at Pos, name string, args ...Expr) *Call { return &Call{Pos: at, Name: name, Args: args} }
 
-func TextAt(at Pos, s string) *Literal { return &Literal{at, windows.StringOf(s)} }
+func TextAt(at Pos, s string) *Literal { return &Literal{Pos: at, Value: windows.StringOf(s)} }
 
-func IntegerAt(at Pos, n int64) *Literal { return &Literal{at, windows.BigintOf(n)} }
+func IntegerAt(at Pos, n int64) *Literal { return &Literal{Pos: at, Value: windows.BigintOf(n)} }
 
 // labelOf returns the name that an expression gives to a column without an alias, or "".
 func (p *parser) labelOf(x Expr) string {
@@ -53,7 +46,7 @@ func (p *parser) concatenation() (Expr, error) {
 	for err == nil && slices.ContainsFunc([]string{ConcatOperator, "@>", "<@", "?"}, p.isSymbol) {
 		t := p.take()
 		at, name := t.Pos, t.Text
-		p.noteEveryday(at, "the operator "+name)
+		p.Borrows = true
 		if name != ConcatOperator {
 			name = OperatorPrefix + name
 		}
@@ -80,7 +73,7 @@ func (p *parser) everydayPredicate(x Expr) (y Expr, ok bool, err error) {
 	switch quantifier := p.ahead(1).Upper(); {
 	case p.ahead(not).Upper() == "ILIKE" && p.startsOperand(not+1):
 		p.at += not + 1
-		p.noteEveryday(t.Pos, "ILIKE")
+		p.Borrows = true
 		y, err = p.like(x, func(pattern Expr) Expr {
 			return &Like{t.Pos, CallOf(t.Pos, "LOWER", x), CallOf(t.Pos, "LOWER", pattern), not == 1}
 		})
@@ -101,12 +94,12 @@ func (p *parser) isTest(at Pos, x Expr) (Expr, error) {
 	not := p.word("NOT")
 	switch t := p.peek(); {
 	case p.words("DISTINCT", "FROM"):
-		p.noteEveryday(at, "IS DISTINCT FROM")
+		p.Borrows = true
 		y, err := p.concatenation()
 		return negatedIf(not, CallOf(at, DistinctOperator, x, y)), err
 	case p.word("TRUE"), p.word("FALSE"):
-		p.noteEveryday(at, "IS "+t.Upper())
-		return negatedIf(!not, CallOf(at, DistinctOperator, x, &Literal{t.Pos, windows.BitOf(t.Upper() == "TRUE")})), nil
+		p.Borrows = true
+		return negatedIf(!not, CallOf(at, DistinctOperator, x, &Literal{Pos: t.Pos, Value: windows.BitOf(t.Upper() == "TRUE")})), nil
 	}
 	return &IsNull{at, x, not}, p.need("NULL")
 }
@@ -137,7 +130,7 @@ func (p *parser) everydayOperand() (x Expr, ok bool, err error) {
 		x = p.postgresWord()
 	}
 	if x != nil && err == nil {
-		p.noteEveryday(t.Pos, word)
+		p.Borrows = true
 		p.labels[x] = strings.ToLower(word)
 	}
 	return x, x != nil || err != nil, err
@@ -239,5 +232,5 @@ func (p *parser) quantified(operator *Token, all bool, x Expr) (Expr, error) {
 			return &InList{at, x, list, all}, err
 		}
 	}
-	return CallOf(at, Quantified, x, array, TextAt(at, operator.Text), &Literal{at, windows.BitOf(all)}), nil
+	return CallOf(at, Quantified, x, array, TextAt(at, operator.Text), &Literal{Pos: at, Value: windows.BitOf(all)}), nil
 }

@@ -248,13 +248,13 @@ func (p *parser) prefix() (Expr, error) {
 func (p *parser) numeral(pos Pos, sign string) (Expr, error) {
 	t := p.take()
 	if i, err := strconv.ParseInt(sign+t.Text, 10, 64); err == nil {
-		return &Literal{pos, windows.BigintOf(i)}, nil
+		return &Literal{Pos: pos, Value: windows.BigintOf(i)}, nil
 	}
 	f, err := strconv.ParseFloat(sign+t.Text, 64)
 	if err != nil || math.IsInf(f, 0) {
 		return nil, ErrorOf(errkind.NumberOutOfRange, pos, "a number from -1.8e308 to 1.8e308", "the number %s is out of range", Clip(t.Text))
 	}
-	return &Literal{pos, windows.FloatOf(f)}, nil
+	return &Literal{Pos: pos, Value: windows.FloatOf(f)}, nil
 }
 
 // zoned reads an operand and the AT TIME ZONE operators that follow it.

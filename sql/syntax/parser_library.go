@@ -67,8 +67,8 @@ func (p *parser) namedArguments(c *Call) (err error) {
 			p.at += 2
 		}
 		c.Args[i], err = p.expr()
-		if truth, ok := c.Args[i].(*Corrected); ok { // no build has read this true as a column
-			c.Args[i] = truth.Now
+		if truth, ok := c.Args[i].(*Literal); ok {
+			c.Args[i] = truth.Plain()
 		}
 	}
 	return cmp.Or(err, p.needSymbol(")"))
@@ -113,7 +113,7 @@ func (p *parser) like(x Expr, test func(pattern Expr) Expr) (Expr, error) {
 	}
 	patterns, err := p.writtenElements(array)
 	if len(patterns) == 0 { // NULL and the empty array give the same result for all operators
-		return CallOf(at, Quantified, TextAt(at, ""), CallOf(at, Conversion(TypeText.Array()), array), TextAt(at, "="), &Literal{at, windows.BitOf(all)}), err
+		return CallOf(at, Quantified, TextAt(at, ""), CallOf(at, Conversion(TypeText.Array()), array), TextAt(at, "="), &Literal{Pos: at, Value: windows.BitOf(all)}), err
 	}
 	y := test(patterns[0])
 	for i := 1; i < len(patterns) && err == nil; i++ {

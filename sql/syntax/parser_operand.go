@@ -14,6 +14,7 @@ func (p *parser) primary() (Expr, error) {
 		return x, err
 	}
 	var path []string
+	isBracketed := isBracketedBuiltin(p.ahead(1))
 	for p.symbol(".") {
 		name, err := p.member()
 		if err != nil {
@@ -21,14 +22,24 @@ func (p *parser) primary() (Expr, error) {
 		}
 		path = append(path, name)
 	}
-	return membersOf(x, path...), nil
+
+	member := membersOf(x, path...)
+	if column, ok := member.(*ColumnRef); ok && len(column.Path) == len(path)+1 { // as in (a).[$time]
+		column.Bracketed = isBracketed
+	}
+	return member, nil
+}
+
+// isBracketedBuiltin reports whether a token is [$time] or [$tags], in any kind of quotes.
+func isBracketedBuiltin(t *Token) bool {
+	return t.Kind != TokenName && (EqualNames(t.Text, MeasuredText) || EqualNames(t.Text, TagsText))
 }
 
 // membersOf returns the member of x at a path.
 func membersOf(x Expr, path ...string) Expr {
-	switch x := Released(x).(type) {
+	switch x := InPlan(x).(type) {
 	case *ColumnRef:
-		return &ColumnRef{Pos: x.Pos, Path: append(x.Path, path...)}
+		return &ColumnRef{Pos: x.Pos, Path: append(x.Path, path...), Bracketed: x.Bracketed}
 	case *MemberExpr:
 		return &MemberExpr{x.Pos, x.X, append(x.Path, path...)}
 	}
@@ -66,7 +77,7 @@ func (p *parser) operand() (Expr, error) {
 		return p.numeral(t.Pos, "")
 	case TokenString:
 		p.at++
-		return &Literal{t.Pos, windows.StringOf(t.Text)}, nil
+		return &Literal{Pos: t.Pos, Value: windows.StringOf(t.Text)}, nil
 	case TokenSymbol:
 		if p.isSubquery() {
 			return p.subquery(t.Pos, ScalarSubquery)
@@ -87,7 +98,7 @@ func (p *parser) operand() (Expr, error) {
 		switch word := t.Upper(); {
 		case word == "NULL":
 			p.at++
-			return &Literal{t.Pos, windows.Value{}}, nil
+			return &Literal{Pos: t.Pos, Value: windows.Value{}}, nil
 		case word == "CASE":
 			return p.caseExpr()
 		case (word == "CAST" || word == "TRY_CAST") && called:
@@ -108,7 +119,7 @@ func (p *parser) reference() (Expr, error) {
 	}
 	p.at++
 	path := []string{t.Text}
-	plain := t.Kind == TokenName
+	plain, isBracketed := t.Kind == TokenName, p.isSymbol(".") && isBracketedBuiltin(p.ahead(1))
 	for p.isSymbol(".") {
 		p.at++
 		plain = plain && p.peek().Kind == TokenName
@@ -146,9 +157,9 @@ func (p *parser) reference() (Expr, error) {
 	if p.postgres && p.tokens[p.at-1].Kind == TokenQuoted {
 		p.ExactNames[t.Pos] = true
 	}
-	column := &ColumnRef{Pos: t.Pos, Path: path}
+	column := &ColumnRef{Pos: t.Pos, Path: path, Bracketed: isBracketed}
 	if t.Kind == TokenName && len(path) == 1 && isTruthName(t.Text) {
-		return &Corrected{t.Pos, column, &Literal{t.Pos, windows.BitOf(EqualNames(t.Text, "true"))}}, nil
+		return &Literal{Pos: t.Pos, Value: windows.BitOf(EqualNames(t.Text, "true")), InPlan: column}, nil
 	}
 	return column, nil
 }

@@ -178,7 +178,7 @@ func ElementsOf(array *Literal) (list []Expr, err error) {
 		}
 	}
 	for _, v := range elements {
-		list = append(list, &Literal{array.Pos, v})
+		list = append(list, &Literal{Pos: array.Pos, Value: v})
 	}
 	return list, nil
 }

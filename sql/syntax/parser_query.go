@@ -159,8 +159,10 @@ func (p *parser) emission(q *Select) error {
 func (p *parser) selectItem() (SelectItem, error) {
 	t := p.peek()
 	item := SelectItem{Pos: t.Pos}
+	second := p.ahead(2)
 	if path, ok := p.starPath(); ok {
 		item.Star, item.Qualifier = true, path
+		item.Bracketed = len(path) > 1 && isBracketedBuiltin(second)
 		return item, nil
 	}
 	if isName(t) && p.ahead(1).Is("=") && !p.postgres {

@@ -273,7 +273,7 @@ func (p *parser) apply() (*ApplyClause, error) {
 		}
 	}
 	if a.Function == "" && p.word("GETELEMENTS") {
-		a.Function, a.FormerName = "GetArrayElements", true
+		a.Function = "GetArrayElements"
 	}
 	if a.Function == "" {
 		return nil, p.unexpected("GetArrayElements or GetRecordProperties")

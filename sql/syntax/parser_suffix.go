@@ -19,7 +19,7 @@ func (p *parser) withSuffixes(symbols ...string) (Expr, error) {
 		if err := p.node(t.Pos); err != nil {
 			return nil, err
 		}
-		p.noteEveryday(t.Pos, "the operator "+t.Text)
+		p.Borrows = true
 		label := p.labelOf(x)
 		switch t.Text {
 		case "::":

@@ -20,7 +20,7 @@ var rewrittenCalls = map[string]int{
 	"MEDIAN": 1, "BOOL_AND": 1, "BOOL_OR": 1, "ARG_MIN": 2, "ARG_MAX": 2, "MOD": 2, "STRPOS": 2, "DATE": 1, "TO_DATE": 2, "TIMEZONE": 2,
 }
 
-// everydayCalls are the functions that came with [windows.Rules5] under their own names, besides TimeCallNames.
+// everydayCalls are the functions from other dialects that keep their own names, besides TimeCallNames.
 var everydayCalls = []string{"LENGTH", "SPLIT_PART", "LPAD", "RPAD", "GREATEST", "LEAST", "TRUNC", "WIDTH_BUCKET"}
 
 // orderedAggregates take OVER (ORDER BY …) as the order of their values, and are never window functions.
@@ -33,10 +33,10 @@ func (p *parser) everydayCall(c *Call, filter Expr) (x Expr, err error) {
 		return nil, err
 	}
 	if c.Name != written {
-		p.noteEveryday(c.Pos, Clip(written))
+		p.Borrows = true
 		p.labels[x] = strings.ToLower(written)
 	} else if slices.Contains(everydayCalls, name) || slices.Contains(TimeCallNames, name) {
-		p.noteEveryday(c.Pos, name)
+		p.Borrows = true
 	}
 	p.defaultBucketZone(c)
 	quoteUnit(c)
@@ -97,7 +97,7 @@ func (p *parser) rewritten(c *Call, name string) (Expr, error) {
 		c.Args = []Expr{c.Over.Order[0].X}
 		return c, p.again(c.Args[0])
 	case name == "MEDIAN":
-		return orderBy("PERCENTILE_CONT", &Literal{at, windows.FloatOf(0.5)}, Order{args[0], false})
+		return orderBy("PERCENTILE_CONT", &Literal{Pos: at, Value: windows.FloatOf(0.5)}, Order{args[0], false})
 	case name == "ARG_MAX", name == "LAST" && byTime:
 		return orderBy("TopOne", args[0], Order{args[1], true})
 	case name == "ARG_MIN", name == "FIRST" && byTime:
@@ -156,5 +156,5 @@ func (p *parser) applyFilter(c *Call, filter Expr) error {
 // now returns the time of the query, which is a constant.
 func (p *parser) now(at Pos) Expr {
 	p.ReadsClock = true
-	return &Literal{at, windows.DatetimeOf(p.o.Now)}
+	return &Literal{Pos: at, Value: windows.DatetimeOf(p.o.Now)}
 }

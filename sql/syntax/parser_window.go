@@ -165,7 +165,7 @@ func (p *parser) windowZone(w *WindowDef) error {
 	if w.Kind != Tumbling && w.Kind != Hopping {
 		return ErrorAt(t.Pos, "TumblingWindow or HoppingWindow", "%v cannot have a time zone", w.Kind)
 	}
-	w.Zone = &Literal{t.Pos, windows.StringOf(t.Text)}
+	w.Zone = &Literal{Pos: t.Pos, Value: windows.StringOf(t.Text)}
 	return nil
 }
 

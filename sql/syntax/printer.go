@@ -20,29 +20,29 @@ type Printer struct {
 	Function func(name string) string
 	// Operand, if set, writes an expression that has operands, in place of printer.node.
 	Operand func(p *Printer, x Expr)
-	// Side says which reading of a corrected expression is written.
-	Side Side
-	// Differ reports, for BothSides, whether the two readings mean different things.
-	Differ func(*Corrected) bool
+	// Spelling, if set, chooses what is written for an expression that has a spelling for plans. If it returns nil,
+	// both are written.
+	Spelling func(Spelled) Expr
+	// Added includes the items that are [SelectItem.Added] in the record of a step.
+	Added bool
+	// asName: see [PrintAsName].
+	asName bool
 	// limit, if set, is the length beyond which no more is written.
 	limit int
 }
-
-type Side uint8
-
-const (
-	AsTyped Side = iota
-	OldSide
-	BothSides
-)
 
 // maxShown is about the longest text of an expression in an error. With steps put in, the whole
 // text can be too long to write at all.
 const maxShown = 1000
 
 // PrintExpr writes an expression as the user would, for an error.
-func PrintExpr(x Expr) string {
-	p := &Printer{limit: maxShown}
+func PrintExpr(x Expr) string { return (&Printer{limit: maxShown}).clipped(x) }
+
+// PrintAsName is [PrintExpr] for the name of a column in the rows of an operator. Such names are in the text of
+// plans, which is a stored format. So they have a.$time and a.$tags in brackets, like the members of those names.
+func PrintAsName(x Expr) string { return (&Printer{limit: maxShown, asName: true}).clipped(x) }
+
+func (p *Printer) clipped(x Expr) string {
 	p.Expr(x, LevelOr)
 	if p.b.Len() > maxShown {
 		return ClipTo(p.b.String(), maxShown)
@@ -133,8 +133,8 @@ func (p *Printer) Query(q *Select) {
 				p.Expr(item.Expr, levelPrimary)
 				p.Put(".")
 			}
-			for _, name := range item.Qualifier {
-				p.Put(QuoteName(name), ".")
+			if len(item.Qualifier) > 0 {
+				p.Put(p.pathOf(item.QualifierColumn()), ".")
 			}
 			p.Put("*")
 		default:

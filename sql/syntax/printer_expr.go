@@ -95,33 +95,39 @@ func (p *Printer) Expr(x Expr, least int) {
 	}
 }
 
-// reading returns the side of a corrected expression that the printer writes, and any other
+// reading returns what the printer writes for an expression that has a spelling for plans, and any other
 // expression unchanged.
 func (p *Printer) reading(x Expr) Expr {
-	c, ok := x.(*Corrected)
+	s, ok := AsSpelled(x)
 	if !ok {
 		return x
 	}
-	if p.Side == BothSides {
-		if p.Differ(c) {
-			return x
+
+	if p.Spelling == nil { // for people
+		if _, isLiteral := s.X.(*Literal); isLiteral && IsLeaf(s.X) {
+			return s.X
 		}
-	} else if _, isLiteral := c.Now.(*Literal); isLiteral && p.Side == AsTyped {
-		return c.Now
+		return p.reading(s.InPlan)
 	}
-	return p.reading(c.Old)
+
+	if chosen := p.Spelling(s); chosen != nil {
+		return p.reading(chosen)
+	}
+	return x
 }
 
 // Blank returns an empty printer with the settings of p.
 func (p *Printer) Blank() *Printer {
-	return &Printer{Column: p.Column, Tables: p.Tables, Function: p.Function, Operand: p.Operand, Side: p.Side, Differ: p.Differ}
+	return &Printer{Column: p.Column, Tables: p.Tables, Function: p.Function, Operand: p.Operand, Spelling: p.Spelling, Added: p.Added}
 }
 
 // IsLeaf reports whether an expression has no operands.
 func IsLeaf(x Expr) bool {
-	switch x.(type) {
-	case *ColumnRef, *Literal, *GroupRef:
+	switch x := x.(type) {
+	case *ColumnRef, *GroupRef:
 		return true
+	case *Literal:
+		return x.InPlan == nil
 	}
 	return false
 }
@@ -143,14 +149,30 @@ func PathText(path []string) string {
 	return strings.Join(names, ".")
 }
 
+// pathOf writes the path of a column. Brackets would turn a.$time and a.$tags into members.
+func (p *Printer) pathOf(x *ColumnRef) string {
+	if builtinAfterSource(x.Path) == "" || x.Own || x.Bracketed || p.asName {
+		return PathText(x.Path)
+	}
+
+	text := QuoteName(x.Path[0]) + "." + x.Path[1]
+	if len(x.Path) > 2 {
+		text += "." + PathText(x.Path[2:])
+	}
+	return text
+}
+
 // Node writes x itself, without parentheses around it.
 func (p *Printer) Node(x Expr) {
+	if s, ok := AsSpelled(x); ok {
+		p.Put("either(")
+		p.list([]Expr{s.InPlan, s.X})
+		p.Put(")")
+		return
+	}
+
 	own := level(x)
 	switch x := x.(type) {
-	case *Corrected:
-		p.Put("either(")
-		p.list([]Expr{x.Old, x.Now})
-		p.Put(")")
 	case *ColumnRef:
 		switch {
 		case p.Column != nil:
@@ -160,7 +182,7 @@ func (p *Printer) Node(x Expr) {
 		case len(x.Path) == 1 && isTruthName(x.Path[0]):
 			p.Put("[", x.Path[0], "]")
 		default:
-			p.Put(PathText(x.Path))
+			p.Put(p.pathOf(x))
 		}
 	case *GroupRef:
 		p.Put("group ", strconv.Itoa(x.At+1))
@@ -232,7 +254,7 @@ func (p *Printer) member(x *MemberExpr) {
 func (p *Printer) record(x *RecordExpr) {
 	p.Put("(SELECT ")
 	for i, item := range x.Items {
-		if item.Added && p.Side != BothSides {
+		if item.Added && !p.Added {
 			continue
 		}
 		p.comma(i)

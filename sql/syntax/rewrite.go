@@ -40,16 +40,12 @@ func RewriteWhole(x Expr, whole func(Expr) (Expr, bool), column func(*ColumnRef)
 	switch x := x.(type) {
 	case *ColumnRef:
 		return column(x)
-	case *Corrected: // a step need not have the columns of both readings
-		old, oldErr := RewriteWhole(x.Old, whole, column)
-		now, err := RewriteWhole(x.Now, whole, column)
-		switch {
-		case oldErr != nil:
-			return now, err
-		case err != nil:
-			now = nil
+	case *Literal:
+		if x.InPlan != nil {
+			return rewriteTruth(x, whole, column), nil
 		}
-		return Correct(old, now), nil
+	case *Spelled:
+		return rewriteSpelled(x, whole, column)
 	case *MemberExpr:
 		return &MemberExpr{x.Pos, sub(x.X), x.Path}, err
 	case *RecordExpr:
@@ -99,6 +95,33 @@ func RewriteWhole(x Expr, whole func(Expr) (Expr, bool), column func(*ColumnRef)
 		return &y, err
 	}
 	return x, nil // a literal
+}
+
+// rewriteTruth rewrites the spelling of true or false. The literal loses it where there is no such column.
+func rewriteTruth(x *Literal, whole func(Expr) (Expr, bool), column func(*ColumnRef) (Expr, error)) Expr {
+	inPlan, err := RewriteWhole(x.InPlan, whole, column)
+	if err != nil {
+		return x.Plain()
+	}
+
+	if column, ok := inPlan.(*ColumnRef); ok {
+		return &Literal{Pos: x.Pos, Value: x.Value, InPlan: column}
+	}
+	return Spell(x.Plain(), inPlan)
+}
+
+// rewriteSpelled rewrites an expression and its spelling. A step need not have the columns of both.
+func rewriteSpelled(x *Spelled, whole func(Expr) (Expr, bool), column func(*ColumnRef) (Expr, error)) (Expr, error) {
+	inPlan, planErr := RewriteWhole(x.InPlan, whole, column)
+	y, err := RewriteWhole(x.X, whole, column)
+
+	switch {
+	case planErr != nil:
+		return y, err
+	case err != nil:
+		return inPlan, nil
+	}
+	return Spell(y, inPlan), nil
 }
 
 // TakesName reports whether the first argument of a function is a name: a date part, or a

@@ -46,7 +46,7 @@ func (p *parser) variable() (Expr, error) {
 	if t.isAll() {
 		return nil, ErrorAt(t.Pos, "", "%s can be All, so it is allowed only in a comparison such as x = %[1]s; for other uses, make the variable required", Clip(t.Text))
 	}
-	value := &Literal{t.Pos, t.variable.Value}
+	value := &Literal{Pos: t.Pos, Value: t.variable.Value}
 	if t.parameter > 0 {
 		p.Parameters[value] = t.parameter
 	}
@@ -55,5 +55,5 @@ func (p *parser) variable() (Expr, error) {
 
 // AlwaysTrue returns the condition that replaces a comparison with All.
 func AlwaysTrue(pos Pos) Expr {
-	return &BinaryExpr{pos, "=", &Literal{pos, windows.BigintOf(1)}, &Literal{pos, windows.BigintOf(1)}}
+	return &BinaryExpr{pos, "=", &Literal{Pos: pos, Value: windows.BigintOf(1)}, &Literal{Pos: pos, Value: windows.BigintOf(1)}}
 }

@@ -110,22 +110,18 @@ func (m *machine) callActor(c *sql.UserCall, l limits, log *callLog) {
 	out.State = m.writeState(out.State, slotsOf[selfSlots](self).state)
 }
 
-// noteLongKeys finds the values of a call's key that a JavaScript number would round. Since windows.Rules6,
-// those values become BigInts. That also applies in the row, so that row.id === self.key still holds.
+// noteLongKeys finds the values of a call's key that a JavaScript number would round. Those values
+// become BigInts. That also applies in the row, so that row.id === self.key still holds.
 func (m *machine) noteLongKeys(c *sql.UserCall) {
 	const maxSafeInteger = 1<<53 - 1
 	keys := []windows.Value{c.Actor.Key}
 	if c.Actor.Key.Kind() == windows.Array {
 		keys = c.Actor.Key.Array()
 	}
-	c.Actor.Outcome.RoundedKey = false
 	for _, key := range keys {
-		switch {
-		case key.Kind() != windows.Bigint || (key.Bigint() >= -maxSafeInteger && key.Bigint() <= maxSafeInteger):
-		case c.Function.Rules.OrNewest() >= windows.Rules6:
+		isRounded := key.Kind() == windows.Bigint && (key.Bigint() < -maxSafeInteger || key.Bigint() > maxSafeInteger)
+		if isRounded {
 			m.actor.longKeys = append(m.actor.longKeys, key.Bigint())
-		default:
-			c.Actor.Outcome.RoundedKey = true
 		}
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/gemello/gemello/windows"
 )
 
-func decoded(e *Engine, code string, rules windows.Rules) string {
-	v, _, err := e.Run(new(sql.Envelope).DecoderCall(sql.NewDecoder(code, rules), windows.RecordOf(&windows.Object{})), 0)
+func decoded(e *Engine, code string) string {
+	v, _, err := e.Run(new(sql.Envelope).DecoderCall(sql.NewDecoder(code), windows.RecordOf(&windows.Object{})), 0)
 	if err != nil {
 		return err.Error()
 	}
@@ -30,12 +30,9 @@ func TestBufferWorksAsInNode(t *testing.T) {
 		"Buffer.from(undefined)":                                                           "TypeError",
 	} {
 		code := "function decodeUplink() { const b = Buffer.from('fffe40600000', 'hex'); return { data: [" + expr + "] } }"
-		if got := decoded(e, code, windows.Rules5); !strings.HasPrefix(got, want) {
+		if got := decoded(e, code); !strings.HasPrefix(got, want) {
 			t.Errorf("%s: got %s, want %s", expr, got, want)
 		}
-	}
-	if got := decoded(e, "function Decoder() { return [typeof Buffer] }", windows.Rules4); got != `["undefined"]` {
-		t.Errorf("a stored decoder sees %s", got)
 	}
 }
 
@@ -49,7 +46,7 @@ func TestACodecMayExportItsFunction(t *testing.T) {
 		// A bundled library becomes a global only if there is no module.
 		"if (typeof module === 'object') module.exports = 1; else this.library = 1; function Decoder() { return [library] }",
 	} {
-		if got := decoded(e, code, windows.Rules5); got != "[1]" {
+		if got := decoded(e, code); got != "[1]" {
 			t.Errorf("%s: %s", code, got)
 		}
 	}

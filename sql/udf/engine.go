@@ -53,9 +53,7 @@ func (e *Engine) Run(c *sql.UserCall, limit time.Duration) (result windows.Value
 		took, err = e.runActor(c, limit)
 		return windows.Value{}, took, err
 	}
-	// A call without a time limit is a replay, and earlier builds have allowed a stack of any size.
-	exemptStack := limit == 0 && c.Function.Rules.OrNewest() < windows.Rules4
-	took, err = e.run(addressOf(c), limit, exemptStack, func(m *machine, l limits) { result = m.call(c, l) })
+	took, err = e.run(addressOf(c), limit, func(m *machine, l limits) { result = m.call(c, l) })
 	if err != nil && c.Function.Decoder {
 		return windows.Value{}, took, decoderError(err)
 	}
@@ -68,7 +66,7 @@ func (e *Engine) Run(c *sql.UserCall, limit time.Duration) (result windows.Value
 // Check returns an error if no call of the function could succeed: its file has a syntax error,
 // throws, or does not define a function, aggregate or actor.
 func (e *Engine) Check(f *sql.UserFunction, limit time.Duration) error {
-	_, err := e.run(0, limit, false, func(m *machine, l limits) {
+	_, err := e.run(0, limit, func(m *machine, l limits) {
 		c := &sql.UserCall{Function: f}
 		if entry := m.enter(m.load(c, l), c, l); f.Aggregate {
 			m.newAggregate(entry)
@@ -82,22 +80,22 @@ type job func(m *machine, l limits)
 
 // run runs a job with as much memory as it needs. The caller is any number that is the same for
 // consecutive calls of one goroutine: see pool.
-func (e *Engine) run(caller uintptr, limit time.Duration, exemptStack bool, j job) (time.Duration, error) {
-	took, err := e.timed(caller, limit, limits{memory: smallMemory, exemptStack: exemptStack}, j)
+func (e *Engine) run(caller uintptr, limit time.Duration, j job) (time.Duration, error) {
+	took, err := e.timed(caller, limit, limits{memory: smallMemory}, j)
 	if !errors.Is(err, errMemory) {
 		return took, err
 	}
-	return e.runLarge(caller, limit, took, exemptStack, j)
+	return e.runLarge(caller, limit, took, j)
 }
 
 // runLarge repeats a job that has exceeded smallMemory after the given time.
-func (e *Engine) runLarge(caller uintptr, limit, took time.Duration, exemptStack bool, j job) (time.Duration, error) {
+func (e *Engine) runLarge(caller uintptr, limit, took time.Duration, j job) (time.Duration, error) {
 	e.large <- struct{}{}
 	defer func() { <-e.large }()
 	if limit > 0 {
 		limit = max(limit-took, 1)
 	}
-	more, err := e.timed(caller, limit, limits{memory: maxMemory, exemptStack: exemptStack}, j)
+	more, err := e.timed(caller, limit, limits{memory: maxMemory}, j)
 	return took + more, err
 }
 
@@ -108,13 +106,13 @@ func (e *Engine) runUnclocked(caller uintptr, limit time.Duration, j job) (time.
 	if limit > 2*watchdogStep {
 		took, err := e.attempt(caller, watchdogStep, limits{memory: smallMemory, repeatable: true}, j)
 		if errors.Is(err, errMemory) {
-			return e.runLarge(caller, limit, took, false, j)
+			return e.runLarge(caller, limit, took, j)
 		}
 		if !errors.Is(err, errTime) && !errors.Is(err, errGuarded) {
 			return took, err
 		}
 	}
-	return e.run(caller, limit, false, j)
+	return e.run(caller, limit, j)
 }
 
 // shortCall is the wall time below which a call is charged that time, which saves a system call.

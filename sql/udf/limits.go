@@ -19,10 +19,9 @@ import (
 //
 // Both depend on nothing but the call, so a call reaches the memory limit in every run or in none.
 type limits struct {
-	memory      int           // bytes of heap and stack
-	exemptStack bool          // the stack does not count
-	repeatable  bool          // the run may end with errGuarded
-	deadline    time.Duration // on the clock of threadTime; 0: none
+	memory     int           // bytes of heap and stack
+	repeatable bool          // the run may end with errGuarded
+	deadline   time.Duration // on the clock of threadTime; 0: none
 }
 
 // usage is what the current call uses beside its heap.
@@ -107,10 +106,7 @@ func callBound(tls *libc.TLS, context uintptr, f, this value, argc int32, argv u
 
 // require ends the call unless its memory suffices for the stack and for a heap up to an address.
 func (h *heap) require(top uintptr) {
-	if !h.usage.exemptStack {
-		top += h.usage.arguments + h.usage.frames
-	}
-	if top > h.end {
+	if top+h.usage.arguments+h.usage.frames > h.end {
 		panic(outOfMemory{})
 	}
 }

@@ -13,7 +13,7 @@ func TestTimeWithoutAProcessorDoesNotCount(t *testing.T) {
 	e, c := newEngine(t), callOf(returning("7"))
 	outcome(e, c) // starts the interpreter
 	stalled := false
-	_, err := e.run(0, 100*time.Millisecond, false, func(m *machine, l limits) {
+	_, err := e.run(0, 100*time.Millisecond, func(m *machine, l limits) {
 		if stalled {
 			return
 		}
@@ -49,10 +49,6 @@ func TestTheStackCountsAsMemory(t *testing.T) {
 			if _, _, err := e.Run(large, limit); !errors.Is(err, errMemory) {
 				t.Errorf("46 MiB of %s with the time limit %v: %v", name, limit, err)
 			}
-		}
-		large.Function.Rules = windows.Rules3
-		if _, _, err := e.Run(large, 0); err != nil {
-			t.Errorf("the replay of a call with %s that an earlier build has allowed: %v", name, err)
 		}
 	}
 	repeated := "function main() { const f = (() => 1).bind(null, ...new Array(10000)); let n = 0; while (n < 300) n += f(); return n; }"

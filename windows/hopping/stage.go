@@ -44,7 +44,6 @@ var (
 	_ stage.Direct    = (*Stage)(nil)
 	_ stage.Scheduled = (*Stage)(nil)
 	_ stage.Rester    = (*Stage)(nil)
-	_ stage.Versioned = (*Stage)(nil)
 )
 
 // New returns a stage without state.

@@ -146,10 +146,8 @@ func (h *Held) plan(text func(int) string) []windows.Aggregate {
 			continue
 		}
 		p := seriesPlan{kind: a.Kind, text: text(i), unit: a.Unit, arg: a.Arg, total: args, result: i, divisor: len(all)}
-		if a.SkipsGlitches {
+		if a.Kind == windows.Increase {
 			p.rule = &stepRule{hold: h.valid, largest: a.LargestStep, modulus: a.Modulus, backwards: a.Backwards}
-		} else {
-			p.largest = largestStep(a.LargestStep)
 		}
 
 		h.plans = append(h.plans, p)
@@ -275,7 +273,7 @@ func (h *Held) endSlice(e *rowstore.Entry[heldGroup], last windows.Tick) error {
 	}
 	if h.remember > 0 {
 		for i := range g.series {
-			g.series[i].encoded, g.series[i].recent, g.series[i].counter = nil, nil, nil
+			g.series[i].encoded, g.series[i].counter = nil, nil
 		}
 		kept, _ := h.silent.Open(e.Key())
 		kept.Value = *g

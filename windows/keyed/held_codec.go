@@ -11,7 +11,7 @@ import (
 func (g *heldGroup) bytes() int {
 	n := len(g.series) * int(unsafe.Sizeof(series{}))
 	for i := range g.series {
-		n += cap(g.series[i].encoded) + cap(g.series[i].recent)*int(unsafe.Sizeof(counterReading{}))
+		n += cap(g.series[i].encoded)
 		if g.series[i].counter != nil {
 			n += int(unsafe.Sizeof(counter{}))
 		}
@@ -20,7 +20,7 @@ func (g *heldGroup) bytes() int {
 }
 
 func (h *Held) appendGroup(dst []byte, g *heldGroup) []byte {
-	dst = appendTime(appendTime(append(dst, formatVersion), g.from), g.last)
+	dst = appendTime(appendTime(append(dst, h.groupVersion()), g.from), g.last)
 	dst = binary.AppendUvarint(binary.AppendUvarint(dst, uint64(g.records)), uint64(g.floats.Bits()))
 	for i := range g.series {
 		s := &g.series[i]
@@ -29,13 +29,6 @@ func (h *Held) appendGroup(dst []byte, g *heldGroup) []byte {
 			dst = binary.AppendUvarint(dst, n)
 		}
 		dst = append(appendCount(dst, len(s.encoded)), s.encoded...)
-		if h.plans[i].largest > 0 {
-			dst = appendCount(dst, len(s.recent))
-			for _, r := range s.recent {
-				dst = binary.AppendUvarint(appendTime(dst, s.at-r.at), oneIf(r.whole))
-				dst = binary.AppendUvarint(dst, r.bits)
-			}
-		}
 		if h.plans[i].rule != nil {
 			dst = appendCounter(dst, s.counter, s.at)
 		}
@@ -44,7 +37,7 @@ func (h *Held) appendGroup(dst []byte, g *heldGroup) []byte {
 }
 
 func (h *Held) decodeGroup(b []byte, g *heldGroup) error {
-	d := newDecoder(b)
+	d, isFormer := h.groupDecoder(b)
 	g.from, g.last, g.records, g.floats = d.time(), d.time(), int64(d.number()), windows.KeyFloatsOf(uint32(d.number()))
 	g.series = make([]series, len(h.plans))
 	for i := range g.series {
@@ -54,12 +47,12 @@ func (h *Held) decodeGroup(b []byte, g *heldGroup) error {
 		s.sum, s.lost = math.Float64frombits(d.number()), math.Float64frombits(d.number())
 		n := d.count()
 		s.encoded, d.b = append(s.encoded, d.b[:n]...), d.b[n:]
-		if h.plans[i].largest > 0 {
-			for range d.count() {
-				s.recent = append(s.recent, counterReading{s.at - d.time(), number{whole: d.number() != 0, bits: d.number()}})
-			}
-		}
-		if h.plans[i].rule != nil {
+
+		switch rule := h.plans[i].rule; {
+		case rule == nil: // only INCREASE has a counter
+		case isFormer:
+			s.counter = d.formerCounter(rule, s.at)
+		default:
 			s.counter = d.counter(s.at)
 		}
 	}

@@ -11,11 +11,10 @@ import (
 
 // seriesPlan describes an aggregate that holds its argument.
 type seriesPlan struct {
-	kind    windows.AggregateKind
-	text    string
-	rule    *stepRule    // of INCREASE, or nil before windows.Rules7
-	largest largestStep  // 0 unless INCREASE has a second argument and no rule
-	unit    windows.Tick // of INTEGRAL
+	kind windows.AggregateKind
+	text string
+	rule *stepRule    // of INCREASE
+	unit windows.Tick // of INTEGRAL
 	// arg is an index into a row's values, and total into the summary. result and divisor are
 	// indexes into the operator's aggregates. Only TIME_AVG has a divisor.
 	arg, total, result, divisor int
@@ -27,9 +26,8 @@ type seriesPlan struct {
 type series struct {
 	at      windows.Tick // of the last reading, or Unset
 	reading number
-	encoded []byte           // the reading of LASTVALUE, which can have any type
-	recent  []counterReading // up to the last reading; only for INCREASE with a largest step and no rule
-	counter *counter         // of a rule; nil until the first reading
+	encoded []byte   // the reading of LASTVALUE, which can have any type
+	counter *counter // of INCREASE; nil until the first reading
 
 	// The totals of the current slice. Time is added when a reading is replaced or the slice ends.
 	sum, lost float64      // of value * time, or of steps; lost is the rounding error of sum
@@ -115,12 +113,10 @@ func (h *Held) read(p *seriesPlan, g *heldGroup, s, meter *series, row *stage.Ro
 			h.opt.Storage.Remarks.Report(remark.Event{Kind: remark.NotANumber, Text: p.text, Value: *v, Group: row.Key})
 		}
 		return
-	case p.kind != windows.Increase:
-		s.elapse(p.kind, h.validFor(g, s.at, row.Time))
-	case p.rule != nil:
+	case p.kind == windows.Increase:
 		h.judgeStep(p, s, meter, row, n)
 	default:
-		h.countStep(p, s, row, n)
+		s.elapse(p.kind, h.validFor(g, s.at, row.Time))
 	}
 	s.at, s.reading, s.fresh = row.Time, n, s.fresh || counts
 }
@@ -148,10 +144,10 @@ func (h *Held) summarize(p *seriesPlan, g *heldGroup, s *series, end windows.Tic
 
 // holds reports whether a series has a value for a slice without readings, in which its last reading was valid for a span.
 func (p *seriesPlan) holds(s *series, span windows.Tick) bool {
-	switch {
-	case p.rule != nil: // what a silent meter has counted is unknown
+	switch p.kind {
+	case windows.Increase: // what a silent meter has counted is unknown
 		return false
-	case p.kind == windows.Integral: // another group may have ended the reading since
+	case windows.Integral: // another group may have ended the reading since
 		return s.time > 0
 	}
 	return span > 0

@@ -8,7 +8,7 @@ import (
 	"github.com/gemello/gemello/windows/stage"
 )
 
-// stepRule turns the readings of a counter into steps, since windows.Rules7.
+// stepRule turns the readings of a counter into steps.
 //
 // A rise counts in full. A drop counts nothing, or is a restart from zero if it falls below half. But each glitch has
 // a drop too, and that drop is only a negative step:
@@ -82,6 +82,15 @@ type move struct {
 type step struct {
 	size, takenBack float64
 	isTooLarge      bool // a move counts nothing because of the largest step
+}
+
+// difference subtracts two readings, exactly if both are whole and not negative.
+func difference(from, to number) float64 {
+	a, b := int64(from.bits), int64(to.bits)
+	if from.whole && to.whole && a >= 0 && b >= 0 {
+		return float64(b - a)
+	}
+	return to.float() - from.float()
 }
 
 // distance returns how far a counter has moved, over its modulus if that is the shorter way and a plausible step.

@@ -25,7 +25,7 @@ func meterRig(t *testing.T, size, hold windows.Tick, labels uint64, report remar
 }
 
 func increase(a windows.Aggregate) windows.Aggregate {
-	a.Kind, a.SkipsGlitches = windows.Increase, true
+	a.Kind = windows.Increase
 	return a
 }
 

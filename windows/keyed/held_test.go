@@ -3,7 +3,6 @@ package keyed
 import (
 	"encoding/hex"
 	"fmt"
-	"math"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -57,7 +56,11 @@ func heldModel(t *testing.T, aggregates []windows.Aggregate, rows []stage.Row, w
 
 // seriesModel returns the values of heldAggregates, given the readings up to a window's end.
 func seriesModel(readings []stage.Row, start, end, after, valid windows.Tick) []windows.Value {
-	var area, covered, on, steps, previous float64
+	var area, covered, on, steps float64
+	var previous number
+	var state *counter
+	rule := &stepRule{hold: valid}
+
 	for i, r := range readings {
 		x, until := r.Values[0].Float(), min(r.Time+valid, end)
 		if r.Values[0].Kind() == windows.Bigint {
@@ -69,19 +72,25 @@ func seriesModel(readings []stage.Row, start, end, after, valid windows.Tick) []
 		for range until - max(r.Time, start) {
 			area, covered, on = area+x, covered+1, on+float64(oneIf(x != 0))
 		}
-		if i > 0 && r.Time > start-after && r.Time-readings[i-1].Time <= valid {
-			if steps += x; previous-x <= math.Abs(previous)/10 {
-				steps -= previous
-			}
+
+		reading, _ := new(seriesPlan).number(&r.Values[0])
+		if i == 0 || r.Time-readings[i-1].Time > valid {
+			state = &counter{since: r.Time}
+		} else if s := rule.next(state, previous, reading, readings[i-1].Time, r.Time); r.Time > start-after {
+			steps += s.size - s.takenBack
 		}
-		previous = x
+		previous = reading
 	}
+
 	values := []windows.Value{{}, windows.FloatOf(on / float64(windows.Second)), {}, {}}
 	if covered > 0 {
 		values[0] = windows.FloatOf(area / covered)
 	}
 	if n := len(readings); n > 0 && readings[n-1].Time+valid > start {
-		values[2], values[3] = windows.FloatOf(steps), readings[n-1].Values[0]
+		values[3] = readings[n-1].Values[0]
+	}
+	if n := len(readings); n > 0 && readings[n-1].Time > start-after {
+		values[2] = windows.FloatOf(steps)
 	}
 	return values
 }
@@ -99,21 +108,6 @@ func TestHeldAgreesWithModel(t *testing.T) {
 				return heldModel(t, aggregates, rows, w, valid)
 			})
 		})
-	}
-}
-
-func TestStepsOfACounter(t *testing.T) {
-	for _, c := range []struct {
-		from, to string
-		want     float64
-	}{{"100", "90", -10}, {"100", "89", 89}, {"1.1", "0.99", -0.11}, {"1.1", "0.98", 0.98}, {"9007199254740992", "9007199254740993", 1}} {
-		from, _ := new(seriesPlan).number(new(windows.StringOf(c.from)))
-		to, _ := new(seriesPlan).number(new(windows.StringOf(c.to)))
-		s := &series{reading: from}
-		new(Held).countStep(new(seriesPlan), s, &stage.Row{Values: make([]windows.Value, 1)}, to)
-		if got := s.sum; math.Abs(got-c.want) > 1e-12 {
-			t.Errorf("from %s to %s: got %v, want %v", c.from, c.to, got, c.want)
-		}
 	}
 }
 
@@ -175,20 +169,16 @@ func TestStoredBytesOfAHeldGroup(t *testing.T) {
 	if got, want := hex.EncodeToString(h.appendGroup(nil, g)), "01"+"02040300"+"0408"+"010107"+"808080808080808040"+"00"+"0109"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
-	want := hex.EncodeToString(h.appendGroup(nil, g)) + "02" + "020005" + "000107"
-	h.plans[0].largest, g.series[0].recent = 10, []counterReading{{1, number{5, false}}, {2, number{7, true}}}
-	stored, read := h.appendGroup(nil, g), new(heldGroup)
-	if err := h.decodeGroup(stored, read); err != nil || hex.EncodeToString(stored) != want || !slices.Equal(read.series[0].recent, g.series[0].recent) {
-		t.Errorf("with a largest step: got %x, want %s; read %+v, %v", stored, want, read, err)
-	}
 }
 
 func FuzzDecodeHeldGroup(f *testing.F) {
-	h := &Held{plans: []seriesPlan{{}, {largest: 1}, {rule: &stepRule{}}}}
+	h := &Held{plans: []seriesPlan{{}, {rule: &stepRule{largest: 1}}, {rule: &stepRule{}}}}
 	f.Add(h.appendGroup(nil, &heldGroup{series: make([]series, 3)}))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if g := new(heldGroup); h.decodeGroup(b, g) == nil && h.decodeGroup(h.appendGroup(nil, g), new(heldGroup)) != nil {
-			t.Error("the state of a group cannot be read again")
+		for _, h.opt.Storage.FormerCounters = range []bool{false, true} {
+			if g := new(heldGroup); h.decodeGroup(b, g) == nil && h.decodeGroup(h.appendGroup(nil, g), new(heldGroup)) != nil {
+				t.Error("the state of a group cannot be read again")
+			}
 		}
 	})
 }

@@ -26,7 +26,7 @@ const (
 	Failed        Kind = "failed"         // an expression has failed, or a row has exceeded a limit
 	ActorFailed   Kind = "actor_failed"   // the call of an actor for a row or a timer has failed
 	IgnoredResult Kind = "ignored_result" // an actor has returned a value instead of emitting it
-	RoundedKey    Kind = "rounded_key"    // self.key has lost digits, before windows.Rules6
+	RoundedKey    Kind = "rounded_key"    // only in counts that an earlier release has stored
 	OtherTopic    Kind = "other_topic"    // a field has two series, on different MQTT topics
 	SameTime      Kind = "same_time"      // a field has two series, with equal times in one message
 	StaleClear    Kind = "stale_clear"    // a reading has cleared an alarm whose values were newer
@@ -48,7 +48,7 @@ const (
 	Rounded     Kind = "rounded"          // a decimal had more digits than a float
 	OutOfRange  Kind = "out_of_range"     // a time in Avro was out of range, and became NULL
 	Gap         Kind = "gap"              // INCREASE has left out a step over a gap longer than HOLD
-	Restart     Kind = "counter_restart"  // INCREASE has taken a drop for a restart from zero, before windows.Rules7
+	Restart     Kind = "counter_restart"  // only in counts that an earlier release has stored
 	Spike       Kind = "counter_spike"    // INCREASE has taken back what an earlier row has counted
 	Implausible Kind = "implausible_step" // INCREASE has left out a step that exceeds its second argument
 )

@@ -10,9 +10,8 @@
 //
 //   - An [Explainer] tells "gemello pipeline why" what a key is waiting for. The stages of the
 //     packages join, analytic, pattern and keyed are explainers.
-//   - A [Direct] stage takes records and partial results, a [Scheduled] stage lists its windows, a
-//     [Rester] frees idle buffers, and a [Versioned] stage can follow older rules. Only the stage of
-//     package hopping needs these four.
+//   - A [Direct] stage takes records and partial results, a [Scheduled] stage lists its windows, and
+//     a [Rester] frees idle buffers. Only the stage of package hopping needs these three.
 //
 // To add an operator:
 //

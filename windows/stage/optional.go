@@ -54,10 +54,3 @@ type Rester interface {
 	// not change what the stage emits or saves.
 	Rest()
 }
-
-// Versioned is a [Stage] that existed under windows.Rules1, and computed other results then.
-type Versioned interface {
-	Stage
-	// SetLegacy says whether those rules apply to the following input.
-	SetLegacy(legacy bool)
-}

@@ -8,7 +8,7 @@ type Row struct {
 	// Time is the value of System.Timestamp().
 	Time windows.Tick
 	// Origin and Offset are the partition and the offset of the record that the row comes from.
-	// From windows.Rules5 on, Offset also counts the events of the record: see sql.EventOffset.
+	// Offset also counts the events of the record: see sql.EventOffset.
 	// Rows with equal times are ordered by Origin and Offset, and then in the order of their
 	// arrival at the stage. The row of a window has the partition that computed it, and the Offset 0.
 	Origin int32

@@ -243,9 +243,9 @@ func (r *repair) noteOtherWriter(out *output, label *rowid.Label) {
 }
 
 // isStray reports whether a record without a label is certainly not the row of one of the pipeline's windows.
-// Rows are JSON objects, and every node that can run Rules6 labels them.
+// Rows are JSON objects, and a run with a stamp labels them.
 func (r *repair) isStray(record *history.Row) bool {
-	labelsAll := r.o.Stamp > 0 && r.definition.Rules.OrNewest() >= windows.Rules6
+	labelsAll := r.o.Stamp > 0
 	duringRun := record.Time > int64(r.o.Stamp/1000)
 	isObject := bytes.HasPrefix(record.Body, []byte("{"))
 	return !isObject || (labelsAll && duringRun)

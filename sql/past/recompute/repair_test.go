@@ -154,15 +154,14 @@ func TestAChainReadsItsSourceAsATable(t *testing.T) {
 	}
 }
 
-func TestPayloadFormatsAndStoredRulesApply(t *testing.T) {
-	for rules, want := range map[windows.Rules]string{windows.Rules4: `"off"`, windows.Rules5: "7"} {
-		d, r := define("SELECT MAX(v) AS v FROM meters TIMESTAMP BY at GROUP BY "+byHour), newRig(t)
-		d.Format, d.Rules = pipeline.CSV, rules
-		r.write("meters", hour(50), nil, fmt.Appendf(nil, "at,v\n%s,7\n%s,off\n%s,9\n", hour(0.5), hour(1), hour(1.5)), nil)
-		r.run(r.compile(d), hours(1, 1))
-		if len(r.changes) != 1 || strings.ReplaceAll(r.changes[0], `"7"`, "7") != `update 1 {"v":`+want+"}" {
-			t.Errorf("rules %d: got %q, want %s", rules, r.changes, want)
-		}
+func TestPayloadFormatsApply(t *testing.T) {
+	d, r := define("SELECT MAX(v) AS v FROM meters TIMESTAMP BY at GROUP BY "+byHour), newRig(t)
+	d.Format = pipeline.CSV
+	r.write("meters", hour(50), nil, fmt.Appendf(nil, "at,v\n%s,7\n%s,off\n%s,9\n", hour(0.5), hour(1), hour(1.5)), nil)
+	r.run(r.compile(d), hours(1, 1))
+
+	if len(r.changes) != 1 || strings.ReplaceAll(r.changes[0], `"7"`, "7") != `update 1 {"v":7}` {
+		t.Errorf("got %q, want the maximum 7", r.changes)
 	}
 }
 

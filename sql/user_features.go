@@ -7,7 +7,6 @@ import (
 
 	"github.com/gemello/gemello/sql/jscheck"
 	"github.com/gemello/gemello/sql/syntax"
-	"github.com/gemello/gemello/windows"
 )
 
 // plainRegExp matches the uses of the name RegExp that cannot reach RegExp.$1 and its like.
@@ -22,17 +21,11 @@ var (
 	mainFunction = regexp.MustCompile(`(?m)^function\s+main\s*\(`)
 )
 
-// These suffixes of a function's hash stand for the fields of UserFunction that depend on the rules.
+// These suffixes of a function's hash stand for the fields of UserFunction that depend on its code.
 const withRegExpStatics, withBase64, withCodec, withNode, withIntl = "+regexp", "+base64", "+codec", "+node", "+intl"
-
-// NodeChange describes, for [Query.NewerRules], what windows.Rules5 changes for code that [UsesNode].
-const NodeChange = "JavaScript code can use Buffer, module and exports"
 
 // UsesNode reports whether JavaScript code expects globals of Node.js that the engine can provide.
 func UsesNode(code string) bool { return bufferName.MatchString(code) || needsModule(code) }
-
-// IntlChange describes what windows.Rules6 changes for code that [UsesIntl].
-const IntlChange = "JavaScript code can use Intl.DateTimeFormat, and toLocaleString no longer ignores its time zone and locale"
 
 // UsesIntl reports whether JavaScript code may ask for a time zone or a locale.
 func UsesIntl(code string) bool { return intlName.MatchString(code) }
@@ -63,30 +56,28 @@ func (f *UserFunction) provideNode() {
 }
 
 // featuresOf returns the suffixes for the code of a function.
-func (u *compilation) featuresOf(code string) (suffixes string) {
-	if u.regExpStatics(code) {
+func featuresOf(code string) (suffixes string) {
+	if regExpStatics(code) {
 		suffixes += withRegExpStatics
 	}
-	if base64Name.MatchString(code) && u.follows(windows.Rules4, "functions can call atob and btoa") {
+	if base64Name.MatchString(code) {
 		suffixes += withBase64
 	}
-	if strings.Contains(code, "decodeUplink") && !mainFunction.MatchString(code) &&
-		u.follows(windows.Rules4, "decodeUplink is called instead of the first function in its file") {
+	if strings.Contains(code, "decodeUplink") && !mainFunction.MatchString(code) {
 		suffixes += withCodec
 	}
-	if UsesNode(code) && u.follows(windows.Rules5, NodeChange) {
+	if UsesNode(code) {
 		suffixes += withNode
 	}
-	if UsesIntl(code) && u.follows(windows.Rules6, IntlChange) {
+	if UsesIntl(code) {
 		suffixes += withIntl
 	}
 	return suffixes
 }
 
 // regExpStatics reports whether a function gets RegExp.$1 and the other properties of the last match.
-func (u *compilation) regExpStatics(code string) bool {
-	return strings.Contains(code, "RegExp") && strings.Contains(plainRegExp.ReplaceAllString(code, ""), "RegExp") &&
-		u.follows(windows.Rules4, "RegExp.$1 and similar properties describe the last match in a function")
+func regExpStatics(code string) bool {
+	return strings.Contains(code, "RegExp") && strings.Contains(plainRegExp.ReplaceAllString(code, ""), "RegExp")
 }
 
 // seedsByBranch reports whether the parts of a UNION get different random numbers. Each part can
@@ -94,7 +85,7 @@ func (u *compilation) regExpStatics(code string) bool {
 func (u *compilation) seedsByBranch() bool {
 	for _, code := range u.o.Functions {
 		if strings.Contains(code, "random") {
-			return u.follows(windows.Rules4, "functions get different random numbers for the parts of a UNION")
+			return true
 		}
 	}
 	return false
