@@ -38,6 +38,7 @@ var valueFunctions = []function{
 		}
 		return property(a[0].Record(), name)
 	}},
+	// A value that is not JSON text gives NULL, and the row is kept.
 	{name: "JSON_PARSE", min: 1, max: 1, eval: func(e *Env, _ fmt.Stringer, a []windows.Value) windows.Value {
 		if a[0].Kind() != windows.String {
 			return windows.Value{}

@@ -13,26 +13,26 @@ import (
 
 // matchesTimes reports whether an equality in ON compares strings that are times as times. The
 // operands are the expressions of both sides.
-func (u *compilation) matchesTimes(operands ...syntax.Expr) bool {
+func matchesTimes(operands ...syntax.Expr) bool {
 	isDeviceID := func(x syntax.Expr) bool {
 		path := syntax.ColumnPath(x)
 		return len(path) > 0 && syntax.EqualNames(path[len(path)-1], builtinNames[builtinDevice])
 	}
 	// Two IDs are two devices, whatever the IDs look like.
-	if castsToText(operands...) || slices.ContainsFunc(operands, isDeviceID) || !slices.ContainsFunc(operands, mayBeTimeText) {
+	if slices.ContainsFunc(operands, isDeviceID) {
 		return false
 	}
-	return true
+	return !castsToText(operands...) && slices.ContainsFunc(operands, mayBeTimeText)
 }
 
 // timeKeys returns [Join.TimeKeys] for the node of a join.
-func (u *compilation) timeKeys(join *syntax.Operation) (keys []int) {
+func timeKeys(join *syntax.Operation) (keys []int) {
 	for i := range join.Keys {
 		var operands []syntax.Expr
 		for _, part := range slices.Concat(join.Sides...) {
 			operands = append(operands, part.Items[i].Expr)
 		}
-		if u.matchesTimes(operands...) {
+		if matchesTimes(operands...) {
 			keys = append(keys, i)
 		}
 	}
@@ -71,7 +71,7 @@ func (q *Query) AppendOperatorKey(dst []byte, keys []windows.Value) []byte {
 // addTableKey adds an equality to the keys of a join with reference data.
 func (c *compiler) addTableKey(j *tableJoin, probe, key syntax.Expr) {
 	sides := [2]*Expr{c.compileExpr(probe), c.compileExpr(key)}
-	if c.matchesTimes(probe, key) {
+	if matchesTimes(probe, key) {
 		j.timeKeys = true
 		for _, x := range sides {
 			eval := x.eval

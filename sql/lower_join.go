@@ -179,7 +179,7 @@ func (l *joinLowering) lower(q *syntax.Select) (*syntax.Select, error) {
 	if err != nil {
 		return nil, err
 	}
-	l.plan.TimeKeys = l.timeKeys(node.Operation) // the function above copies the plan later
+	l.plan.TimeKeys = timeKeys(node.Operation) // the function above copies the plan later
 	lifted.Input = node
 	return lifted, nil
 }

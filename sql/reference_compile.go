@@ -79,8 +79,8 @@ func (c *compiler) joinTable(s *syntax.Select, a *syntax.ApplyClause) apply {
 // tableSteps compiles the queries of a step over reference data.
 //
 // Unlike other queries, these leave limits.row at zero, so the length of WHERE and SELECT does not
-// count toward maxStepWork. If it counted, a step of a stored
-// pipeline could exceed the limit, and a replay would refuse records that the first run had joined.
+// count toward maxStepWork. If it counted, a step of a stored pipeline could exceed the limit, and
+// a replay would refuse records that the first run had joined.
 func (c *compiler) tableSteps(j *tableJoin, steps []*syntax.Select) {
 	var plan strings.Builder
 	for _, s := range steps {

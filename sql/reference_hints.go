@@ -24,7 +24,7 @@ func (c *compiler) tableKeys(j *tableJoin, on syntax.Expr) (keys []tableKey) {
 	}
 	for _, x := range conjuncts(nil, on, map[syntax.Expr]bool{}) {
 		if probe, key := j.sides(operandsOfEquality(x)); len(syntax.ColumnPath(key)) == 1 {
-			keys = append(keys, tableKey{key.Position(), syntax.ColumnPath(key)[0], c.text(probe), c.kindOf(probe), c.matchesTimes(probe, key)})
+			keys = append(keys, tableKey{key.Position(), syntax.ColumnPath(key)[0], c.text(probe), c.kindOf(probe), matchesTimes(probe, key)})
 		}
 	}
 	return keys

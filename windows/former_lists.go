@@ -5,6 +5,17 @@ import (
 	"strings"
 )
 
+// SetReorder makes [Aggregator.Read] convert the entries of ordered lists: see [Options.Reorder].
+func (a *Aggregator) SetReorder(reorder []func(entry []Value) bool) { a.sh.setReorder(reorder) }
+
+func (sh *shape) setReorder(reorder []func(entry []Value) bool) {
+	for i := range sh.cols {
+		if c := &sh.cols[i]; c.arg < len(reorder) {
+			c.reorder = reorder[c.arg]
+		}
+	}
+}
+
 // reorderList converts the entries of a list that has been read from a store, a snapshot or a partial.
 //
 // The entries of an ordered list begin with the keys that they are ordered by. The releases up to 0.4 encoded

@@ -101,10 +101,8 @@ func New(o Options) (*Operator, error) {
 	for i := range op.sh.cols {
 		c := &op.sh.cols[i]
 		c.bags = o.Finite && c.sets && c.form == nil
-		if c.arg < len(o.Reorder) {
-			c.reorder = o.Reorder[c.arg]
-		}
 	}
+	op.sh.setReorder(o.Reorder)
 	op.fin = finishersOf(o.Aggregates, op.sh.cols)
 	if !o.Partials {
 		op.result.Values = make([]Value, len(o.Aggregates))

@@ -14,7 +14,7 @@ import (
 // NewStage makes the stage for the Operator of a query, without state. A join evaluates its condition in
 // env. It returns nil if the query has no operator that keeps state.
 func NewStage(q *sql.Query, env *sql.Env, storage stage.Storage, out stage.Output) (stage.Stage, error) {
-	groups := keyed.Options{Aggregates: q.Aggregates, Storage: storage, Output: out, Refused: q.RefusedText}
+	groups := keyed.Options{Aggregates: q.Aggregates, Storage: storage, Output: out, Refused: q.RefusedText, Reorder: q.Reorder()}
 	switch op := q.Operator.(type) {
 	case nil, sql.Gather, sql.Deduplicate: // a finite query drops its duplicates while it sorts
 		return nil, nil

@@ -20,6 +20,8 @@ type Options struct {
 	Refused func(aggregates uint64) string
 	Storage stage.Storage
 	Output  stage.Output
+	// Reorder: see windows.Options.
+	Reorder []func(entry []windows.Value) bool
 }
 
 // The names of the containers within a stage's storage.
@@ -51,6 +53,7 @@ type driver[V any] struct {
 }
 
 func newDriver[V any](o Options, agg *windows.Aggregator, codec rowstore.Codec[V]) driver[V] {
+	agg.SetReorder(o.Reorder)
 	return driver[V]{
 		opt: o, agg: agg,
 		waiting: rowstore.NewReorder(o.Storage.Part(partWaiting)),
@@ -94,11 +97,21 @@ func (d *driver[V]) Advance(watermark windows.Tick) error {
 			return d.err()
 		}
 		d.side = side
+		d.reorder(row)
 		if err := d.take(row); err != nil {
 			return err
 		}
 		if err := d.opt.Storage.Work.Done(); err != nil {
 			return err
+		}
+	}
+}
+
+// reorder converts the entries of ordered lists in a row, which may have waited since an earlier release.
+func (d *driver[V]) reorder(row *stage.Row) {
+	for arg, convert := range d.opt.Reorder {
+		if entry := &row.Values[arg]; convert != nil && entry.Kind() == windows.Array {
+			convert(entry.Array())
 		}
 	}
 }
