@@ -58,3 +58,6 @@ func (x *Literal) Plain() *Literal {
 	}
 	return &Literal{Pos: x.Pos, Value: x.Value}
 }
+
+// Released is [InPlan].
+func Released(x Expr) Expr { return InPlan(x) }
