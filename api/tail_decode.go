@@ -26,7 +26,7 @@ func (a *Admin) tailFormat(ctx context.Context, c *rest.Call, topic string) (*pa
 	schemas := a.Schemas(c.R.Context(), p.Registry)
 	format := payload.NewFormat(p).WithSchemas(schemas)
 	if q := c.R.URL.Query(); q.Has("registry") && !q.Has("format") {
-		format = payload.AnyRegistered(schemas, p.DecoderRules)
+		format = payload.AnyRegistered(schemas)
 	}
 	if err := format.Err(); err != nil {
 		return nil, fmt.Errorf("%w: %w", device.ErrArgument, err)

@@ -53,7 +53,7 @@ func TestTagsAreRefusedWhereTheyHaveNoTime(t *testing.T) {
 		}
 	}
 
-	if _, err := CompileExpression("$tags.a = 1", DevicesSource, AsCondition, 0); err == nil || !strings.Contains(err.Error(), "$twin.tags") {
+	if _, err := CompileExpression("$tags.a = 1", DevicesSource, AsCondition); err == nil || !strings.Contains(err.Error(), "$twin.tags") {
 		t.Errorf("an alarm's condition gives %v", err)
 	}
 }

@@ -34,7 +34,7 @@ type Expression struct {
 
 // CompileExpression compiles an expression over the records of a source, which is [DevicesSource]
 // or a topic. An error is an *Error.
-func CompileExpression(text, source string, role Role, _ int) (*Expression, error) {
+func CompileExpression(text, source string, role Role) (*Expression, error) {
 	x, noted, fault := syntax.ParseExpr(text)
 	if fault == nil {
 		fault = cmp.Or(refuseState(x), refuseTags(x))

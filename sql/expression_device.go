@@ -28,7 +28,7 @@ func (x *Expression) ReadsSenderID() bool {
 
 // DeviceConditions returns those operands of a condition's outermost ANDs that need no message. If one of
 // them is not true for a device, the condition holds for none of the device's messages.
-func (x *Expression) DeviceConditions(_ int) []*Expression {
+func (x *Expression) DeviceConditions() []*Expression {
 	if !x.ReadsMessage("") {
 		return []*Expression{x}
 	}
@@ -40,7 +40,7 @@ func (x *Expression) DeviceConditions(_ int) []*Expression {
 	for _, operand := range []syntax.Expr{and.X, and.Y} {
 		s := syntax.Select{From: &syntax.SourceItem{Name: DevicesSource}, Where: operand}
 		if q, fault := compileAlone(s, AsCondition); fault == nil {
-			list = append(list, (&Expression{q, operand}).DeviceConditions(0)...)
+			list = append(list, (&Expression{q, operand}).DeviceConditions()...)
 		}
 	}
 	return list

@@ -45,7 +45,7 @@ func TestHabitsOfOtherDialectsGetAWarning(t *testing.T) {
 			t.Errorf("%s has the warnings %v, want %q", c.script, got, c.want)
 		}
 	}
-	if x, err := CompileExpression("v ^ 2 > 9", "s", AsCondition, 0); err != nil || len(x.Query.Warnings) != 1 {
+	if x, err := CompileExpression("v ^ 2 > 9", "s", AsCondition); err != nil || len(x.Query.Warnings) != 1 {
 		t.Errorf("an expression with ^ has no warning: %v", err)
 	}
 }
@@ -61,7 +61,7 @@ func TestAnExpressionOrdersNumbersInStringsByValue(t *testing.T) {
 		{"version < '2.0'", true, true},
 		{"mid < 'A'", true, false},
 	} {
-		x, err := CompileExpression(c.text, "s", AsCondition, 0)
+		x, err := CompileExpression(c.text, "s", AsCondition)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -79,7 +79,7 @@ func TestAnExpressionOrdersNumbersInStringsByValue(t *testing.T) {
 func TestAnExpressionDoesNotOrderAWordAndANumber(t *testing.T) {
 	payload := `{"mid":"30","word":"unavailable","empty":"","long":"` + strings.Repeat("error ", 20) + `"}`
 	for _, text := range []string{"word > mid", "mid <= word", "word > '30'", "empty < mid", "long > mid", "word NOT BETWEEN '1' AND mid"} {
-		x, err := CompileExpression(text, "s", AsCondition, 0)
+		x, err := CompileExpression(text, "s", AsCondition)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -95,9 +95,6 @@ func (q *Query) refuseKey(e *Env) {
 	e.refuse("GROUP BY", "the group key exceeds the limit of "+decimal(q.limits.key)+" bytes for this window; group by shorter values")
 }
 
-// Bounded reports whether the limits apply, which they always do.
-func (e *Env) Bounded() bool { return true }
-
 // ResetWork gives a new allowance of work to an environment that sees rows of its query's input.
 // All rows that come from one result of a window share an allowance, however APPLYs multiply them.
 func (e *Env) ResetWork() { e.work = 0 }

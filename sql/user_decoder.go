@@ -13,7 +13,7 @@ var commentLine = regexp.MustCompile(`(?m)^\s*//.*`)
 //
 // Unlike a function of a query, a decoder gets whatever a device sends. So the engine also limits its
 // steps, and every limit that depends on the call alone is an ordinary error, not a [Runaway].
-func NewDecoder(code string, _ int) *UserFunction {
+func NewDecoder(code string) *UserFunction {
 	f := &UserFunction{
 		Name: "decoder", Code: code, Hash: hashOf(code) + "+decoder", Decoder: true,
 		RegExpStatics: strings.Contains(code, "RegExp"), Base64: base64Name.MatchString(code),

@@ -116,7 +116,7 @@ func (s *Store) rowReader(ctx context.Context, from origin, waits func() bool) r
 	if from.registry == "" {
 		return func(value []byte) ([]byte, error) { return value, nil }
 	}
-	format := payload.AnyRegistered(s.o.Schemas(ctx, from.registry), 0)
+	format := payload.AnyRegistered(s.o.Schemas(ctx, from.registry))
 	var decoder payload.Decoder
 	return func(value []byte) ([]byte, error) {
 		if _, framed := payload.SchemaID(value); !framed {

@@ -64,7 +64,7 @@ func TestLinksOfQueriesOverThePast(t *testing.T) {
 
 func TestLinksOfAnExpression(t *testing.T) {
 	const text = "a > $twin.tags.limit AND deviceId <> 'x'\nAND b"
-	x, err := sql.CompileExpression(text, sql.DevicesSource, sql.AsCondition, 0)
+	x, err := sql.CompileExpression(text, sql.DevicesSource, sql.AsCondition)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -284,7 +284,7 @@ func (q *Query) runStage(ctx context.Context, options Options, input stageInput,
 // checkFunctions returns an error if a JavaScript function that the query calls cannot be loaded.
 func (r *run) checkFunctions() error {
 	if code := r.q.payload.Decoder; code != "" && r.o.Functions != nil {
-		if err := r.o.Functions.Check(sql.NewDecoder(string(code), 0), execution.MaxCallTime); err != nil {
+		if err := r.o.Functions.Check(sql.NewDecoder(string(code)), execution.MaxCallTime); err != nil {
 			return fmt.Errorf("%w: cannot load the decoder: %w", device.ErrArgument, err)
 		}
 	}

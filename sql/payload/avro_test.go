@@ -334,7 +334,7 @@ func FuzzAvro(f *testing.F) {
 	for _, codec := range codecs() {
 		f.Add(containerOf(f, codec, randomTree(rand.New(rand.NewPCG(1, 1)), 2)))
 	}
-	registered, containers := AnyRegistered(testSchemas(f), 0), NewFormat(pipeline.Payload{Format: pipeline.Avro})
+	registered, containers := AnyRegistered(testSchemas(f)), NewFormat(pipeline.Payload{Format: pipeline.Avro})
 	f.Fuzz(func(t *testing.T, value []byte) {
 		var d Decoder
 		d.Reset(value)

@@ -68,7 +68,7 @@ func NewFormat(p pipeline.Payload) Format {
 		f.columns = newColumns(names)
 	}
 	if p.Decoder != "" {
-		f.decoder = sql.NewDecoder(string(p.Decoder), 0)
+		f.decoder = sql.NewDecoder(string(p.Decoder))
 	}
 	switch {
 	case p.Format == pipeline.Influx:

@@ -74,7 +74,7 @@ func (f Format) WithSchemas(s Schemas) Format {
 }
 
 // AnyRegistered returns a format that reads JSON, and framed payloads of any type of schema.
-func AnyRegistered(s Schemas, _ int) Format {
+func AnyRegistered(s Schemas) Format {
 	return Format{registered: true, anyType: true, schemas: s}
 }
 

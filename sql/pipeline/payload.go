@@ -29,13 +29,11 @@ type Payload struct {
 	Decoder   Source
 	Schema    Source
 	Registry  string
-	// DecoderRules has no effect.
-	DecoderRules int `json:"-"`
 }
 
 // Payload returns the payload settings, with their defaults spelled out.
 func (d *Definition) Payload() Payload {
-	p := Payload{d.Format, d.Delimiter, d.Header, d.Columns, d.Proto, d.Message, d.Precision, d.Decoder, d.Schema, d.Registry, 0}
+	p := Payload{d.Format, d.Delimiter, d.Header, d.Columns, d.Proto, d.Message, d.Precision, d.Decoder, d.Schema, d.Registry}
 	return p.EnsureDefaults()
 }
 

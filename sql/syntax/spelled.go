@@ -58,6 +58,3 @@ func (x *Literal) Plain() *Literal {
 	}
 	return &Literal{Pos: x.Pos, Value: x.Value}
 }
-
-// Released is [InPlan].
-func Released(x Expr) Expr { return InPlan(x) }

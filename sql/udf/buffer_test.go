@@ -10,7 +10,7 @@ import (
 )
 
 func decoded(e *Engine, code string) string {
-	v, _, err := e.Run(new(sql.Envelope).DecoderCall(sql.NewDecoder(code, 0), windows.RecordOf(&windows.Object{})), 0)
+	v, _, err := e.Run(new(sql.Envelope).DecoderCall(sql.NewDecoder(code), windows.RecordOf(&windows.Object{})), 0)
 	if err != nil {
 		return err.Error()
 	}

@@ -34,7 +34,7 @@ func TestADecoderGivesItsDataOrAnOrdinaryError(t *testing.T) {
 		uplink("new ArrayBuffer(1 << 26)"):                         "!it exceeded the memory limit",
 		"function decode() {}":                                     "!the code defines no function decodeUplink",
 	} {
-		v, _, err := engine.Run(new(sql.Envelope).DecoderCall(sql.NewDecoder(code, 0), input), 0)
+		v, _, err := engine.Run(new(sql.Envelope).DecoderCall(sql.NewDecoder(code), input), 0)
 		got := string(jsontext.AppendValue(nil, &v))
 		if err != nil {
 			got = "!" + err.Error()

@@ -69,7 +69,7 @@ func (p *pipeline) takeEach(r *partition.Record, over []byte, event, ts windows.
 	a.active, a.reason, a.late = true, "", false
 	outputs, tally, out, given := c.effects.Len(), p.tally, p.figures.Out, p.yield.of(r).given
 	each := func() error { return p.take(r, over, event, ts, before) }
-	if !p.writes && p.env.Bounded() {
+	if !p.writes {
 		each = func() error { return p.gather(r) }
 	}
 	err := p.query.EachApplied(p.env, each)

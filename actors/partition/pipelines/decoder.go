@@ -35,7 +35,7 @@ func checkDecoder(d *Definition, engine execution.FunctionEngine) error {
 	if d.Decoder == "" {
 		return nil
 	}
-	if err := engine.Check(sql.NewDecoder(string(d.Decoder), 0), execution.MaxCallTime); err != nil {
+	if err := engine.Check(sql.NewDecoder(string(d.Decoder)), execution.MaxCallTime); err != nil {
 		return fmt.Errorf("pipeline %q: cannot load the decoder: %w%.0w", d.Name, err, ErrDefinition)
 	}
 	return nil

@@ -269,7 +269,7 @@ func (n *node) refuse(row *stage.Row, text string) {
 // give counts a row that APPLY has made, and returns sql.ErrTooMuch if it is one too many.
 func (n *node) give(row *stage.Row, bytes int) error {
 	limit := n.given.add(n.query, bytes)
-	if limit == "" || !n.env.Bounded() {
+	if limit == "" {
 		return nil
 	}
 	n.refused = false

@@ -65,10 +65,10 @@ func Compile(rule alarm.Rule) (*Compiled, error) {
 		if s.text == "" {
 			continue
 		}
-		x, err := sql.CompileExpression(s.text, Source(rule), s.role, 0)
+		x, err := sql.CompileExpression(s.text, Source(rule), s.role)
 		if err != nil {
 			return nil, ruleError(s.flag, suggestBrackets(err, s.text, func(text string) error {
-				_, err := sql.CompileExpression(text, Source(rule), s.role, 0)
+				_, err := sql.CompileExpression(text, Source(rule), s.role)
 				return err
 			}))
 		}

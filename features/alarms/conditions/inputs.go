@@ -42,7 +42,7 @@ func inputsOf(c *condition) (inputs []input) {
 			continue
 		}
 		isField := func(x syntax.Expr) bool { // the source's name or "payload" may precede the path
-			names := syntax.ColumnPath(syntax.Released(x))
+			names := syntax.ColumnPath(x)
 			return len(names) >= len(path) && slices.EqualFunc(names[len(names)-len(path):], path, syntax.EqualNames)
 		}
 		in := input{field: newField(path, nil)}
@@ -73,7 +73,7 @@ func isAnd(x syntax.Expr) bool {
 
 // requires reports whether an expression is known not to be TRUE while a field is NULL.
 func requires(x syntax.Expr, isField func(syntax.Expr) bool) bool {
-	switch x := syntax.Released(x).(type) {
+	switch x := x.(type) {
 	case *syntax.BinaryExpr:
 		if x.Op == "OR" {
 			return requires(x.X, isField) && requires(x.Y, isField)

@@ -86,6 +86,6 @@ func compile(r *alarm.Rule, text string) *sql.Expression {
 	if text == "" || !r.ReadsDevices() {
 		return nil
 	}
-	x, _ := sql.CompileExpression(text, sql.DevicesSource, sql.AsReading, 0)
+	x, _ := sql.CompileExpression(text, sql.DevicesSource, sql.AsReading)
 	return x
 }

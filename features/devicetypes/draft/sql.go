@@ -31,7 +31,7 @@ func Member(path ...string) string {
 	taken := len(path) > 1 && (strings.EqualFold(first, sql.DevicesSource) || strings.EqualFold(first, "system") || strings.EqualFold(first, "tags"))
 	if !taken && !sql.IsBuiltin(first) {
 		for _, text := range []string{identifier(first), bracketed(first)} { // a keyword needs brackets
-			if x, err := sql.CompileExpression(text, sql.DevicesSource, sql.AsReading, 0); err == nil && x.Member() == first {
+			if x, err := sql.CompileExpression(text, sql.DevicesSource, sql.AsReading); err == nil && x.Member() == first {
 				return Below(text, path[1:]...)
 			}
 		}

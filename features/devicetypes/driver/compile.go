@@ -217,7 +217,7 @@ func (t *Type) takeExpression(c *compiled, source int, text string, path []strin
 }
 
 func (t *Type) compile(text string, role sql.Role, path []string) (*sql.Expression, error) {
-	x, err := sql.CompileExpression(text, sql.DevicesSource, role, 0)
+	x, err := sql.CompileExpression(text, sql.DevicesSource, role)
 	if e, ok := errors.AsType[*syntax.Error](err); ok && e.Expected != "" {
 		return nil, definition.Invalid(path, "%s; expected %s", e.Msg, e.Expected)
 	} else if ok {
@@ -264,7 +264,7 @@ func Build(d *definition.Type, load func(*sql.UserFunction) error) (*Type, error
 	}
 	for i := range d.Drivers {
 		if code := d.Drivers[i].Decoder; code != "" {
-			if err := load(sql.NewDecoder(string(code), 0)); err != nil {
+			if err := load(sql.NewDecoder(string(code))); err != nil {
 				return nil, definition.Invalid(definition.InDriver(i, "decoder"), "cannot load the decoder: %w", err)
 			}
 		}

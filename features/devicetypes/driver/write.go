@@ -51,7 +51,7 @@ func (t *Type) addWriters() error {
 	for i, c := range t.drivers {
 		w := writer{fields: map[string]fieldWriter{}}
 		if c.When != "" {
-			w.when, w.needsMessage = t.conditions.list[i].DeviceConditions(0), t.conditions.list[i].ReadsMessage("")
+			w.when, w.needsMessage = t.conditions.list[i].DeviceConditions(), t.conditions.list[i].ReadsMessage("")
 		}
 		for n := range t.Fields {
 			f := &t.Fields[n]
