@@ -156,3 +156,18 @@ func TestAClusterThatHasStoppedIsMigratedByItsFirstNode(t *testing.T) {
 		t.Errorf("got %v, %v", alone, err)
 	}
 }
+
+func TestATypeWhoseZoneHasChangedNeedsAReread(t *testing.T) {
+	t.Parallel()
+	inZone := func(name, zone string) settings.Entry {
+		return settings.Entry{Key: settings.DeviceType + name, Value: fmt.Appendf(nil, `{"version":1,"drivers":[{},{"zone":%q}]}`, zone)}
+	}
+	job := settings.Entry{Key: settings.TypeReread + "coast", Value: []byte(`{"version":1,"job":{"id":"a"}}`)}
+	h := releasedHub(t, inZone("coast", "America/Vancouver"), inZone("city", "Europe/Rome"), job)
+	check(t, h.Migrate(t.Context()))
+
+	const want = `{"job":{"id":"a"},"stale":{"any":true,"arrived":{"from":1793523600000,"to":1799452800001},"devices":[],"unsure":true},"version":1}`
+	if got := string(h.Settings.Get(job.Key)); got != want || h.Settings.Has(settings.TypeReread+"city") {
+		t.Errorf("the rereads of the type are %s", got)
+	}
+}

@@ -81,6 +81,14 @@ func (h *Hub) outdate(p *storedPipeline, runs []*storedRun, cause reasons.Code, 
 		}
 	}
 
+	// A written row with a moved end may lie in the span of the open window, and must stay marked when that has closed.
+	for topic, ends := range past {
+		if cause == reasons.ZoneChanged && !ends.IsEmpty() {
+			past[topic] = ends.Join(open[topic])
+			delete(open, topic)
+		}
+	}
+
 	// The owner decides about written rows. With the setting repair, the hub itself corrects a window that has no row yet.
 	var draft settings.Stamps
 	draft.AddNotes(settings.Note{Cause: cause}, past)

@@ -46,7 +46,7 @@ func changeZones(version string) func(context.Context, *Hub) (change, error) {
 				changes = append(changes, changed)
 			}
 		}
-		return joined(changes), nil
+		return joined(append(changes, h.changeZonesOfTypes(version))), nil
 	}
 }
 
@@ -173,11 +173,7 @@ func (s *script) firstChangedTime(version string) windows.Tick {
 
 	first := windows.Never
 	for _, name := range names {
-		if zone, isZone := timezone.Find(name); isZone {
-			if _, since, changed := changeOf(zone, version); changed {
-				first = min(first, since)
-			}
-		}
+		first = min(first, firstChangeOf(name, version))
 	}
 
 	// A zone that comes from the data can be any zone.

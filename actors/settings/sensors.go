@@ -10,6 +10,9 @@ import (
 // DeviceType begins the key of a device type, and is followed by the type's name.
 const DeviceType = "device-type/"
 
+// TypeReread begins the key of what the rereads of a device type have stored, and is followed by the type's name.
+const TypeReread = "type-reread/"
+
 // The keys of sensors; see docs/internals/formats/sensors.md.
 const (
 	SensorRule       = "sensors/rule/"   // and the rule's name

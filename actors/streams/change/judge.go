@@ -66,6 +66,11 @@ func (f *Facts) decide() (Verdict, error) {
 	case f.How.Restart:
 		return f.restart(same), nil
 
+	case same && f.Stored.Former.StandIn != "":
+		// The corrected query is the stand-in of the suspended one, so the run continues.
+		f.Course.Current.Suspension, f.Course.Current.Former.StandIn = "", ""
+		return Verdict{Action: Keep, Course: &f.Course}, nil
+
 	case same:
 		// The state still fits the queries, whatever else has changed.
 		return f.keepState(), nil

@@ -23,7 +23,7 @@ import (
 )
 
 const (
-	prefix        = "type-reread/"
+	prefix        = settings.TypeReread
 	formatVersion = 1
 )
 

@@ -110,9 +110,11 @@ func (t *Table) Take(n settings.Note, s Sight, switched, now windows.Tick) (pend
 			t.Begin = max(ends.After, 0)
 		}
 
-	case reasons.OpenAtUpgrade:
-		// These windows have records, although the table may have no row yet.
-		t.Begin = min(t.Begin, max(ends.After, 0))
+	case reasons.OpenAtUpgrade, reasons.ZoneChanged:
+		// The open windows have records, although the table may have no row yet.
+		if t.Begin == windows.Never || n.Cause == reasons.OpenAtUpgrade {
+			t.Begin = min(t.Begin, max(ends.After, 0))
+		}
 
 	case reasons.QueryChanged, reasons.WindowsChanged, reasons.RepairAdded:
 		t.Types = nil // the query may read other fields
