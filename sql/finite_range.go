@@ -349,7 +349,7 @@ func (q *Query) clockOf(v *code) clock {
 	if v.input == 0 || q.Input == nil {
 		return noClock
 	}
-	name := q.Input.Columns[v.input-1] // an operator's columns have the names that its inputs gave them
+	name := q.Input.outputs[v.input-1].name // an operator's columns have the names that its inputs gave them
 	for _, in := range q.Input.Inputs {
 		for i := range in.Query.outputs {
 			if o := &in.Query.outputs[i]; !o.star && o.name == name {

@@ -36,6 +36,7 @@ func allCorrections() []correction {
 	return []correction{
 		{2, "true and false are values instead of columns", usesTruthValues, stateFits},
 		{2, "* includes the column that APPLY adds, and hides later columns of the same name", mixesStarAndColumns, stateFits},
+		{2, "a name in the HAVING of a step can be an alias of that step", resolvesStepNames, stateFits},
 		{2, "strings that are timestamps are compared by time", comparesTexts, stateFits},
 		{2, "a value such as 8.0 stays a float in a division", dividesResults, stateFits},
 		{2, "JSON_PARSE, TRY_CAST and GetMetadataPropertyValue read more values", readsMoreValues, stateFits},
@@ -100,6 +101,11 @@ func mixesStarAndColumns(s *script) bool {
 	})
 }
 
+func resolvesStepNames(s *script) bool {
+	hasHaving := slices.ContainsFunc(s.selects, func(q *syntax.Select) bool { return q.Having != nil })
+	return len(s.selects) > 1 && hasHaving
+}
+
 func comparesTexts(s *script) bool {
 	return slices.ContainsFunc(s.exprs, func(x syntax.Expr) bool {
 		switch x := x.(type) {
@@ -154,9 +160,11 @@ func joinsOnTimes(s *script) bool {
 }
 
 func readsTwinAfterStar(s *script) bool {
-	readsTwin := slices.ContainsFunc(s.tokens, func(t syntax.Token) bool { return strings.EqualFold(t.Text, "$twin") })
-	hasStar := slices.ContainsFunc(s.selects, func(q *syntax.Select) bool { return slices.ContainsFunc(q.Items, isStar) })
-	return readsTwin && hasStar && s.hasNode(func(q *sql.Query) bool { return q.Operator != nil })
+	isOfColumn := func(item syntax.SelectItem) bool { return item.Star && len(item.Qualifier) > 0 }
+	hasOperator := s.hasNode(func(q *sql.Query) bool { return q.Operator != nil })
+	hidesTwin := s.hasItem(isOfColumn) || (hasOperator && s.hasItem(isStar))
+
+	return len(s.selects) > 1 && hidesTwin && strings.Contains(strings.ToLower(s.definition.Query), "$twin")
 }
 
 func readsShapes(s *script) bool {

@@ -109,6 +109,11 @@ func (s *script) hasWord(word string) bool {
 	return slices.ContainsFunc(s.tokens, func(t syntax.Token) bool { return t.Upper() == word })
 }
 
+// hasItem reports whether any select list has a matching item.
+func (s *script) hasItem(matches func(syntax.SelectItem) bool) bool {
+	return slices.ContainsFunc(s.selects, func(q *syntax.Select) bool { return slices.ContainsFunc(q.Items, matches) })
+}
+
 // hasNode reports whether the trees of the queries have a matching node.
 func (s *script) hasNode(matches func(*sql.Query) bool) bool {
 	return slices.ContainsFunc(s.queries, func(q *sql.Query) bool { return slices.ContainsFunc(q.Nodes(), matches) })

@@ -79,14 +79,12 @@ func (g grouping) byTenant() grouping {
 	}
 }
 
-// windowed is the model of a query with GROUP BY. It has the rows of the closed windows.
+// windowed is the model of a query with GROUP BY.
 func windowed(keyOf grouping, value aggregate) model {
 	return func(samples []sample) (rows []resultRow) {
 		groups := map[resultRow][]sample{}
 		for _, s := range samples {
-			if key := keyOf(s); key.T.Before(closingTime) {
-				groups[key] = append(groups[key], s)
-			}
+			groups[keyOf(s)] = append(groups[keyOf(s)], s)
 		}
 
 		for row, group := range groups {

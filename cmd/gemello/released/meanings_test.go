@@ -252,7 +252,13 @@ func (h upgradedHub) compare(m meaning, markExcuses bool) (rows []resultRow, fau
 		first = unread
 		markExcuses = markExcuses || m.edit != "" // this restore ends the wait of an edit
 	}
-	return rows, append(faults, rowFaults(rows, m.model(m.topic.during(first, closing)), markExcuses)...)
+
+	// The window of the closing samples stays open, unless a repair waits for the time of a restore.
+	want := m.model(m.topic.during(first, closing))
+	if isLast := func(r resultRow) bool { return r.T.After(closingTime) }; !slices.ContainsFunc(rows, isLast) {
+		want = slices.DeleteFunc(want, isLast)
+	}
+	return rows, append(faults, rowFaults(rows, want, markExcuses)...)
 }
 
 // markFaults lists the marks and problems of a pipeline that should have none.

@@ -17,6 +17,7 @@ import (
 
 	"github.com/gemello/gemello/cmd/gemello/cmdtest"
 	"github.com/gemello/gemello/hub/config/configtest"
+	"github.com/gemello/gemello/hub/hubtest"
 )
 
 // The pipelines over the topic readings, in the data of releases since f558cfa9. Their windows
@@ -40,7 +41,7 @@ type releasedReading struct {
 }
 
 // The release has saved the first readings in its stores, and has only committed the second
-// ones. It has not read the third ones, which thus come after the barrier.
+// ones. It has not read the third ones, which thus come after the upgrade.
 var (
 	savedReadings = []releasedReading{
 		{0, "2019-03-08T08:00:01Z", "a", "8.0", "off"}, {1, "2019-03-08T08:00:02Z", "a", "8.5", "off"},
@@ -62,7 +63,7 @@ var releasedResults = map[string][]string{
 		"map[earliest:2019-03-08T08:00:01Z k:a latest:2019-03-08T08:00:05Z n:4 newest:on]",
 		"map[earliest:2019-03-08T08:00:03Z k:b latest:2019-03-08T08:00:03Z n:1 newest:idle]",
 	},
-	"volts": {"map[k:8 n:4]", "map[k:8.5 n:1]"},
+	"volts":   {"map[k:8 n:4]", "map[k:8.5 n:1]"},
 	"alarmed": {"map[alarms:2 k:d1 n:2]", "map[alarms:3 k:d0 n:3]"},
 	"stepped": {"map[k:d0 n:3 total:768]", "map[k:d1 n:2 total:545]"},
 }
@@ -169,15 +170,12 @@ func withLogOf(t *testing.T, exe, data string, use func(seeds []string)) {
 }
 
 // checkReleasedReadings closes the windows of releasedQueries and compares their rows. A
-// pipeline whose id has changed would have lost the readings before the barrier.
+// pipeline whose id has changed would have lost the readings from before the upgrade.
 func checkReleasedReadings(t *testing.T, h *cmdtest.KilledHub, release string) {
 	t.Helper()
 	info, _ := h.At()
 	produceReadings(t, info.Kafka, closingReadings)
 	for topic, want := range releasedResults {
-		if topic == "alarmed" && hasFeatures(release) {
-			want = []string{"map[alarms:2 k:d1 n:2]", "map[alarms:3 k:d0 n:3]"}
-		}
 		var got []string
 		for _, row := range releasedRows(t, h, topic, float64(len(savedReadings)+len(committedReadings)+len(unreadReadings))) {
 			for _, column := range []string{"earliest", "latest"} {
@@ -187,7 +185,14 @@ func checkReleasedReadings(t *testing.T, h *cmdtest.KilledHub, release string) {
 			}
 			got = append(got, fmt.Sprint(row))
 		}
-		if slices.Sort(got); !slices.Equal(got, want) {
+
+		// 0.2 read true as a missing column, and the window keeps the readings that it has saved in that way.
+		slices.Sort(got)
+		if keptOldCounts := []string{"map[alarms:1 k:d1 n:2]", "map[alarms:2 k:d0 n:3]"}; !hasFeatures(release) && slices.Equal(got, keptOldCounts) {
+			hubtest.Eventually(t, "the mark of "+topic, func() bool {
+				return strings.Count(h.CLI("sql", "SELECT $state FROM "+topic, "--from", "start", "--format", "jsonl"), "outdated") == len(got)
+			})
+		} else if !slices.Equal(got, want) {
 			t.Errorf("rows of %s:\n%s\nwant:\n%s", topic, strings.Join(got, "\n"), strings.Join(want, "\n"))
 		}
 	}

@@ -77,7 +77,7 @@ func TestDataOfReleasesOpensWhole(t *testing.T) {
 const firstRelease = "a1f756f3"
 
 // TestWindowsOfAReleaseAreRebuiltFromItsLog loses the stores of the pipelines twice: before the
-// barrier, and when the open windows hold records from both sides of the barrier.
+// upgrade, and when the open windows hold records from both sides of the upgrade.
 func TestWindowsOfAReleaseAreRebuiltFromItsLog(t *testing.T) {
 	t.Parallel()
 	data := filepath.Join(t.TempDir(), "data")
