@@ -14,12 +14,12 @@ import (
 //   - The host tells what the clocks say with Stamp. That alone changes nothing.
 //   - A change of plans journals a look, so that a new pipeline has one, and so
 //     does the first change of a core that was committed by a release without
-//     any: it is the barrier between the two rules.
+//     any.
 //   - A record beyond the limit journals a newer look, if there is one, and is
 //     judged by that.
 //   - Every timeline carries the look in force, and saves it with its clocks. A
 //     rebuild thus begins with the look of its rewind point, or with none where
-//     that lies before the barrier, and takes over the journaled ones on the way.
+//     that lies before the first look, and takes over the journaled ones on the way.
 //
 // To judge by the clock of the moment instead would give other rows in each
 // replay.
