@@ -62,6 +62,8 @@ type Options struct {
 
 	// Sealer seals the registry passwords of edge deployments; nil: they are stored as they are.
 	Sealer *credential.Sealer
+	// SealWebhook is that of migration.Hub. It may be nil if no earlier release has run the hub.
+	SealWebhook func(*settings.Settings, *devices.Webhook) error
 	// Network connects to schema registries; nil: none can be used.
 	Network schemastore.Network
 

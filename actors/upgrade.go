@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/actors/placement"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/cluster/peers"
+	"github.com/gemello/gemello/persistence/disk"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -43,12 +44,43 @@ func (n *Node) checkNeighbors(ctx context.Context) (alone bool, _ error) {
 func (n *Node) hubToMigrate(s *settings.Settings) *migration.Hub {
 	return &migration.Hub{
 		Name: n.options.Hub, Partitions: n.options.Partitions, Log: n.log, Settings: s,
-		Now: func() time.Time { return n.clocks().Stamp }, Logger: n.logger,
+		Now: func() time.Time { return n.clocks().Stamp }, Logger: n.logger, SealWebhook: n.options.SealWebhook,
 	}
 }
 
-// completeUpgrade runs the migration, whose first step opens the gates. No node of an earlier release may be left.
+// completeUpgrade runs the migration before the cores start. No node of an earlier release may be left.
+//
+// On a full disk the node must run if it can, because only then can retention and commands free the space. So it leaves the
+// migration to followUpgrade, unless a core would misread what is stored.
 func (n *Node) completeUpgrade(ctx context.Context) error {
+	if !migration.IsPending(n.settings) {
+		return nil
+	}
+
+	hub := n.hubToMigrate(n.settings)
+	if n.logIsFull() && hub.CanWait() {
+		n.logger.Warn("the disk is full; the node starts, and new features and the migration wait for free space")
+		return nil
+	}
+
+	// The log has a reserve for changes of the settings, so a full disk seldom stops the migration.
+	err := hub.Migrate(ctx)
+	if err != nil && n.logIsFull() && !n.settings.Has(settings.ChangesReady) {
+		return fmt.Errorf("%w; the migration has changed nothing, so you can also start the release that the hub last ran, and free space there", err)
+	}
+	return err
+}
+
+// logIsFull reports whether the log is embedded, and has no space for ordinary records.
+func (n *Node) logIsFull() bool {
+	return !n.log.Remote() && n.options.Trouble != nil && errors.Is(n.options.Trouble(), disk.ErrFull)
+}
+
+// migrateLate runs the migration beside the cores, as soon as the log has space.
+func (n *Node) migrateLate(ctx context.Context) error {
+	if !migration.IsPending(n.settings) || n.logIsFull() {
+		return nil
+	}
 	return n.hubToMigrate(n.settings).Migrate(ctx)
 }
 
@@ -102,7 +134,8 @@ func (u *upgrade) awaited(v *fleetView, now time.Time) []string {
 		if !known {
 			since = now
 		}
-		if missed[process] = since; now.Sub(since) < absentFor {
+		missed[process] = since
+		if now.Sub(since) < absentFor {
 			nodes = append(nodes, node)
 		}
 	}
@@ -115,7 +148,7 @@ func (u *upgrade) awaited(v *fleetView, now time.Time) []string {
 // nodes are.
 func (n *Node) followUpgrade(ctx context.Context, u *upgrade) error {
 	if n.owners == nil {
-		return nil
+		return n.migrateLate(ctx)
 	}
 
 	var notice string
@@ -124,7 +157,7 @@ func (n *Node) followUpgrade(ctx context.Context, u *upgrade) error {
 		notice = v.tooOld()
 	} else if nodes := u.awaited(v, n.now()); len(nodes) > 0 {
 		notice = "new features and the migration wait until all nodes are upgraded; waiting for: " + strings.Join(nodes, ", ")
-	} else if err := n.completeUpgrade(ctx); err != nil {
+	} else if err := n.migrateLate(ctx); err != nil {
 		return err
 	}
 

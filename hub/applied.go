@@ -131,9 +131,6 @@ func (s *sections) latestValues(ctx context.Context, node *actors.Node, value st
 
 // routing does the same as pipelines for routes, enrichments, webhooks, the fallback and system events.
 func (s *sections) routing(ctx context.Context, a routeadmin.Routing, cfg *config.Config) error {
-	if err := a.SealStored(ctx); err != nil {
-		return err
-	}
 	change, err := ConfiguredRouting(cfg)
 	if err != nil {
 		return err

@@ -93,7 +93,7 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 		Routing: routingLimits(&cfg.Routing), Commands: cfg.Commands.Rules(), Webhooks: routing.WebhookOptions{Sender: routeadmin.WebhookSender{Poster: poster, Sealer: sealer}},
 		GenericMQTT: cfg.MQTT.AcceptsGeneric() && !env.IsGateway(),
 		Network:     webhook.Network{Private: cfg.Routing.PrivateWebhooks, Sockets: env.Network},
-		Sealer:      sealer, Logger: env.Logger, Registerer: registry, Trouble: disk.Trouble,
+		Sealer:      sealer, SealWebhook: webhookSealer(sealer), Logger: env.Logger, Registerer: registry, Trouble: disk.Trouble,
 		Pools: env.Pools, FlushRecords: env.FlushRecords, NewTerm: env.NewTerm, NoLatestValues: env.IsGateway(),
 	})
 	if env.Rehearsal {
@@ -127,9 +127,6 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 	var policies *admission.Policies
 	if err == nil {
 		policies, err = admission.OpenPolicies(ctx, node, sealer, env.Logger)
-	}
-	if err == nil {
-		err = writes.do(ctx, func(ctx context.Context) error { return storePartitions(ctx, node) })
 	}
 	if err == nil {
 		err = writes.do(ctx, func(ctx context.Context) error { return applySections(ctx, cfg, env, node, sealer) })

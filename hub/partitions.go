@@ -8,9 +8,9 @@ import (
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/backup"
+	"github.com/gemello/gemello/actors/migration"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api"
-	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/shellword"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -62,43 +62,11 @@ func hubPartitions(ctx context.Context, log *eventlog.Log, hub string, existing 
 	if !s.Has(settings.Hub) {
 		return existing, nil
 	}
-	count, err := partitionsInUse(ctx, log, names, existing)
+	count, err := migration.PartitionsInUse(ctx, log, names, existing)
 	if errors.Is(err, eventlog.ErrNoTopic) {
 		return existing, nil
 	}
 	return count, err
-}
-
-// partitionsInUse finds the count of a hub of an earlier release, which has not stored its count. Each
-// partition commits a checkpoint when it first starts, so added partitions are those without any. A first
-// start that was interrupted can look alike, so the places of the twins must confirm a smaller count.
-func partitionsInUse(ctx context.Context, log *eventlog.Log, names eventlog.TopicNames, existing int32) (int32, error) {
-	checkpoints, err := log.Offsets(ctx, names.Checkpoints)
-	if err != nil {
-		return 0, err
-	}
-	used := existing
-	for used > 0 && checkpoints[used-1].High == 0 {
-		used--
-	}
-	if used == 0 || used == existing {
-		return existing, nil
-	}
-	twins, err := log.Offsets(ctx, names.Twins)
-	if err != nil {
-		return 0, err
-	}
-	for p := range used {
-		twin, err := log.FirstMatch(ctx, names.Twins, p, twins[p].Start, twins[p].Stable, func(*eventlog.Record) bool { return true })
-		if err != nil {
-			return 0, err
-		}
-		misplaced := twin != nil && eventlog.Partition([]byte(device.ParseRef(string(twin.Key)).Device), used) != p
-		if misplaced || checkpoints[p].High == 0 {
-			return existing, nil
-		}
-	}
-	return used, nil
 }
 
 // limitPartitions makes the log ignore the partitions that were added to the topics of the hub and its features.
@@ -108,14 +76,6 @@ func limitPartitions(log *eventlog.Log, cfg *config.Config, owned []backup.Owned
 		claimable[i] = owned[i].TopicSpec
 	}
 	log.LimitPartitions(cfg.Hub, int32(cfg.Log.Partitions), claimable...)
-}
-
-// storePartitions stores the partition count of a hub that an earlier release has created.
-func storePartitions(ctx context.Context, node *actors.Node) error {
-	if node.SharedSettings().Partitions() > 0 {
-		return nil
-	}
-	return node.SharedSettings().Put(ctx, settings.RestoredPartitionsEntry(node.Partitions()))
 }
 
 // widenedComponents reports added partitions. The hub stays available, because nobody can remove them.

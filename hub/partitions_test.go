@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gemello/gemello/actors/migration"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/hubtest"
@@ -42,7 +43,7 @@ func TestAHubIgnoresPartitionsThatWereAddedToItsTopics(t *testing.T) {
 	// An earlier release has not stored the count.
 	stored, err := settings.Open(ctx, log, names.Settings)
 	must(err)
-	must(stored.Put(ctx, settings.Entry{Key: settings.RestoredPartitions}))
+	must(stored.Put(ctx, settings.Entry{Key: settings.RestoredPartitions}, settings.Entry{Key: migration.Setting}))
 	for _, topic := range topics {
 		must(log.GrowTopic(ctx, topic.Name, 5))
 	}

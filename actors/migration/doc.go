@@ -6,7 +6,8 @@
 // The migration is a list of numbered steps, and a setting says how many of them are done. [Hub.Migrate] runs the rest:
 //
 //   - at a node's first start, before its cores start, which includes the first start after a restore;
-//   - in a cluster that rolls, as soon as no node of the earlier release is left. [Hub.CheckRoll] says whether it may roll.
+//   - in a cluster that rolls, as soon as no node of the earlier release is left. [Hub.CheckRoll] says whether it may roll;
+//   - on a full disk, as soon as there is space. [Hub.CanWait] says whether the cores may run meanwhile.
 //
 // A step reads what it needs, and then commits its changes and its number in one transaction on the settings.
 //

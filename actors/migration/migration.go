@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
@@ -22,6 +23,9 @@ type Hub struct {
 	Settings   *settings.Settings
 	Now        func() time.Time // the clock of the log
 	Logger     *slog.Logger
+
+	// SealWebhook seals the plain URL of a webhook. It fails if the node's hub key is not that of the settings.
+	SealWebhook func(*settings.Settings, *devices.Webhook) error
 }
 
 // A change returns the settings that a step writes, given the settings of its transaction.
@@ -37,6 +41,8 @@ type step struct {
 func steps() []step {
 	return []step{
 		{"shut out earlier releases, and turn on all features", openGates},
+		{"store the number of partitions", storePartitions},
+		{"encrypt the URLs of webhooks", sealWebhooks},
 		{"give all pipelines the present meaning", correctMeanings},
 		{"follow the time zone rules " + newestZones, changeZones(firstZones)},
 	}
@@ -77,6 +83,18 @@ func (h *Hub) CheckKnown() error {
 		return fmt.Errorf("a newer release has migrated the hub's data to step %d, and this release knows only %d steps; start this node with the release that the hub last ran", done, known)
 	}
 	return err
+}
+
+// CanWait reports whether cores may run before the steps that are left, as they do in a cluster that rolls.
+func (h *Hub) CanWait() bool {
+	// A restore opens the gates for a backup of any release, so they do not prove that 0.7 has run the hub.
+	stored, err := parseHubRules(h.Settings.Get(rulesSetting))
+	if err != nil || stored.Version < newestRules {
+		return false
+	}
+
+	obstacle, err := h.obstacleToRolling()
+	return err == nil && obstacle == ""
 }
 
 // Migrate runs the steps that are left. No node of an earlier release may run.

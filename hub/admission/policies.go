@@ -63,9 +63,14 @@ func OpenPolicies(ctx context.Context, node *actors.Node, s *credential.Sealer, 
 		}
 	}
 	if err := p.reload(); err != nil {
-		return nil, config.Usagef("cannot decrypt the shared access policies with this node's hub key (%v); give every node the same hub.key with secrets.key_file; if the file hub.key is damaged, replace it with your copy", err)
+		return nil, WrongHubKey(err)
 	}
 	return p, nil
+}
+
+// WrongHubKey returns the refusal of a node whose hub key does not open the policies.
+func WrongHubKey(err error) error {
+	return config.Usagef("cannot decrypt the shared access policies with this node's hub key (%v); give every node the same hub.key with secrets.key_file; if the file hub.key is damaged, replace it with your copy", err)
 }
 
 // CheckHubKey tries the policies of the settings, of which there may be none. The error wraps

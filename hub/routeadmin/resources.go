@@ -116,7 +116,7 @@ func (a Routing) edit(ctx context.Context, action, object string, refs []resourc
 		if len(request.IfMatch) > 0 && !slices.ContainsFunc(refs, func(ref resource.Ref) bool { return before[ref] != nil }) {
 			return nil, fmt.Errorf("the routing was changed after you loaded it; load it again and repeat your change%.0w", device.ErrPrecondition)
 		}
-		if err := cmp.Or(change(r), a.sealAddresses(r)); err != nil {
+		if err := change(r); err != nil {
 			return nil, err
 		}
 		after := a.resourcesOf(*r, routingKinds...)

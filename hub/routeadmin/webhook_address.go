@@ -1,14 +1,10 @@
 package routeadmin
 
 import (
-	"context"
-	"errors"
-	"slices"
 	"strings"
 
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/api"
-	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/sinks/webhook"
 )
@@ -24,9 +20,9 @@ func webhookAddress(s *credential.Sealer, w *devices.Webhook) (string, error) {
 	return string(b), err
 }
 
-// sealAddress gives a webhook its URL, which may hold keys: they are sealed, and
+// SealAddress gives a webhook its URL, which may hold keys: they are sealed, and
 // the host stays to be shown.
-func sealAddress(s *credential.Sealer, w *devices.Webhook, address string) (err error) {
+func SealAddress(s *credential.Sealer, w *devices.Webhook, address string) (err error) {
 	w.URL = webhook.Shown(address)
 	w.Address, err = s.Seal([]byte(address), addressScope(w.Name))
 	return err
@@ -53,32 +49,5 @@ func (a Routing) webhookAt(r *devices.Routing, i int, w *api.Webhook) (x devices
 		x.URL, x.Address = r.Webhooks[i].URL, r.Webhooks[i].Address
 		return x, true, nil
 	}
-	return x, same, sealAddress(a.Sealer, &x, address)
-}
-
-// sealAddresses seals the URLs of a routing that was written when they were not.
-// Every change does so, and a start.
-func (a Routing) sealAddresses(r *devices.Routing) error {
-	for i := range r.Webhooks {
-		if w := &r.Webhooks[i]; w.Address == nil {
-			if err := sealAddress(a.Sealer, w, w.URL); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
-
-// SealStored seals the URLs that an earlier release has stored as plain text.
-func (a Routing) SealStored(ctx context.Context) error {
-	r, err := a.Node.Routing()
-	if err != nil || !slices.ContainsFunc(r.Webhooks, func(w devices.Webhook) bool { return w.Address == nil }) {
-		return err
-	}
-	by := device.Audit{Actor: "node", Credential: "hub key", Address: "local", RequestID: "start"}
-	err = a.Node.ChangeRouting(ctx, "put", "webhooks", by, a.sealAddresses)
-	if errors.Is(err, devices.ErrRouting) {
-		return nil // limits that were lowered since are no reason not to start
-	}
-	return err
+	return x, same, SealAddress(a.Sealer, &x, address)
 }
