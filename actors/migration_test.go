@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -56,6 +58,12 @@ func (h *harness) releasedHub(more ...settings.Entry) {
 	}
 	for _, e := range append(entries, more...) {
 		h.putSetting(e)
+	}
+
+	if h.dir != "" {
+		if err := os.WriteFile(filepath.Join(h.dir, "hub.id"), []byte("07\n"), 0o600); err != nil {
+			h.t.Fatal(err)
+		}
 	}
 }
 
@@ -132,7 +140,7 @@ func TestTheMigrationRewritesNoDefinition(t *testing.T) {
 	stored := storedUnder(4, "p", "SELECT v INTO o FROM tele")
 	h.releasedHub(stored)
 	h.createTopic("tele", 1)
-	h.start()
+	h.startWith(func(o *actors.Options) { o.Partitions = 4 })
 	defer h.stop()
 
 	if got := h.node.Setting(stored.Key); !bytes.Equal(got, stored.Value) || migration.IsPending(h.node.SharedSettings()) {
@@ -146,7 +154,7 @@ func TestAQueryThatNoLongerCompilesIsSuspendedUntilItIsCorrected(t *testing.T) {
 	h.releasedHub(storedUnder(6, "p", "SELECT a.$tags AS v INTO o FROM tele a"))
 	h.createTopic("tele", 1)
 	h.produce("tele", map[string]any{"deviceId": "d", "$tags": "blue"})
-	h.start()
+	h.startWith(func(o *actors.Options) { o.Partitions = 4 })
 	defer h.stop()
 
 	h.status("p", "is suspended", func(s *streams.Status) bool { return s.State == "suspended" && strings.Contains(s.Cause, "a.[$tags]") })

@@ -10,7 +10,8 @@ package windows
 // wrong clock and would end every window; it counts as Idle.
 //
 // Each look that is in force is journaled, so that a replay judges by the same.
-// The zero Guard is none, and lets every timestamp count as it is.
+// The zero Guard is none: what was committed before there were any is replayed
+// by the rule of then, which is rising.
 type Guard struct{ Wall, Idle Tick }
 
 // GuardEvery is how old a look must be before a newer one takes its place. A
@@ -44,8 +45,20 @@ func (t *Timeline) ArrivalOf(stamp Tick, byLog bool) Tick {
 }
 
 func (t *Timeline) judge(stamp Tick, byLog bool) Tick {
-	if byLog || t.guard == (Guard{}) {
+	switch {
+	case t.guard == Guard{}:
+		return t.rising(stamp)
+	case byLog:
 		return stamp
 	}
 	return max(t.arrival, t.guard.Idle)
+}
+
+// rising is the rule of the releases that journaled no looks: the arrival clock
+// rises by at most the early tolerance a record, the first one excepted.
+func (t *Timeline) rising(stamp Tick) Tick {
+	if t.arrival == Unset {
+		return stamp
+	}
+	return min(stamp, t.arrival+t.policy.Early)
 }

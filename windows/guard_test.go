@@ -48,6 +48,18 @@ func TestGuardLetsPassWhatWasWrittenSinceTheLook(t *testing.T) {
 	}
 }
 
+// What releases without looks committed is replayed by their rule: one wild clock
+// moves the arrival clock by the early tolerance at most, the first one excepted.
+func TestWithoutALookTheArrivalClockRisesByTheEarlyTolerance(t *testing.T) {
+	tl := producers(5)
+	for _, c := range []struct{ stamp, arrival Tick }{{1000, 1000}, {1001, 1001}, {1 << 50, 1006}, {1002, 1006}, {1020, 1011}} {
+		a := tl.ArrivalOf(c.stamp, false)
+		if tl.Admit(nil, c.stamp, a); tl.Arrival() != c.arrival {
+			t.Errorf("stamp %d: A is %d, want %d", c.stamp, tl.Arrival(), c.arrival)
+		}
+	}
+}
+
 func TestOtherTimestampsAreNotJudged(t *testing.T) {
 	tl := NewTimeline(Policy{Early: 5}, ByEvent)
 	if a := tl.ArrivalOf(MaxTick, false); a != MaxTick {

@@ -51,7 +51,8 @@ func (h *Hub) storedPipelines() (all []*storedPipeline, _ error) {
 	for _, d := range definitions {
 		course := h.Settings.Get(settings.PipelineCourse + d.Name)
 		p := &storedPipeline{name: d.Name}
-		if p.course, err = settings.ParseCourse(d.Name, course); err != nil {
+		p.course, err = settings.ParseCourse(d.Name, course)
+		if err != nil {
 			return nil, err
 		}
 

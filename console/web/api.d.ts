@@ -2713,7 +2713,7 @@ export interface components {
         SqlRequest: {
             query: string;
             /**
-             * @description With `postgres`, the query means what it means on the PostgreSQL port: `by` is `measured`, `from` defaults to the start, and without `from` and `to` the range has no end. A node of an earlier release ignores this member, so check the response's header `x-gemello-dialect`.
+             * @description With `postgres`, the query means what it means on the PostgreSQL port: `by` is `measured`, `from` defaults to the start, and without `from` and `to` the range has no end.
              * @enum {unknown}
              */
             dialect?: "gemello" | "postgres";
@@ -3288,7 +3288,7 @@ export interface components {
         };
         PoolList: {
             pools: components["schemas"]["Pool"][];
-            /** @description With `scope=cluster`, the nodes that did not respond within 2 seconds or run an earlier version. */
+            /** @description With `scope=cluster`, the nodes that did not respond within 2 seconds. */
             missingNodes?: string[];
         };
         Pool: {
@@ -4327,7 +4327,7 @@ export interface components {
             queries: components["schemas"]["SqlQuery"][];
             /** @description The number of further waiting queries. */
             omitted?: number;
-            /** @description The nodes that did not respond within 2 seconds or run an earlier version. */
+            /** @description The nodes that did not respond within 2 seconds. */
             missingNodes?: string[];
         };
         SqlQuery: {

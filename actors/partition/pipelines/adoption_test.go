@@ -72,7 +72,8 @@ func TestOpenWindowsKeepTheirCountsUnderNewZoneRules(t *testing.T) {
 
 			for i := range 80 {
 				g.sendAt(noon+windows.Tick(i)*step, fmt.Sprintf(`,"v":%d`, i))
-				switch g.commit(); i + 1 {
+				g.commit()
+				switch i + 1 {
 				case c.flushed:
 					g.flush()
 				case 60:

@@ -18,7 +18,7 @@ const (
 		hub hub/config hub/groups`
 	// withoutStoredTags are the packages that store nothing of what they compile, or only the routes of edge
 	// gateways, which never receive tags.
-	withoutStoredTags = `actors/backup actors/partition/trial actors/streams/inspect sql/past api/conditions api/ingroup cmd/cases cmd/folder/kinds device/resource edge/routes
+	withoutStoredTags = `actors/backup actors/migration actors/partition/trial actors/streams/inspect sql/past api/conditions api/ingroup cmd/cases cmd/folder/kinds device/resource edge/routes
 		cmd/gemello/accesscmd cmd/gemello/devicecmd cmd/gemello/pipelinecmd hub/pipelineadmin
 		features/alarms features/dashboards/dashboardapi features/dashboards/panels features/gateways/deployments
 		features/devicetypes/advice features/devicetypes/draft features/devicetypes/typeapi
