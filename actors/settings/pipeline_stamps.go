@@ -11,8 +11,7 @@ import (
 
 // PipelineStamps is followed by the name of a pipeline with windows. Its value is [Stamps].
 //
-// The stamps are not part of the [Course], because they must outlast the pipeline and the log, and because
-// a node of an earlier release would drop them when it moves the course on.
+// The stamps are not part of the [Course], because they must outlast the pipeline and the log.
 const PipelineStamps = "pipeline-stamps/"
 
 const (
@@ -93,7 +92,7 @@ func (s *Settings) Stamp(name string, run uint64, query int) (stamp rowid.Stamp)
 	if queries := stamps.Of(run); query < len(queries) {
 		stamp = queries[query]
 	}
-	// A node of an earlier release starts a pipeline in the past without giving it a stamp.
+	// An earlier release has started a pipeline in the past without giving it a stamp.
 	if backfilled := s.Course(name).Backfilled.UnixMicro(); backfilled > int64(stamps.Newest) {
 		return rowid.Stamp{Version: uint64(backfilled)}
 	}

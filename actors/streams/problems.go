@@ -40,9 +40,13 @@ func (s *Status) stateProblem() []warning.Problem {
 	name := s.Definition.Name
 	switch s.State {
 	case "suspended":
+		action := fmt.Sprintf("remove the cause, and run '%s'", shellword.Gemello("pipeline", "resume").Operands(name))
+		if s.awaitsMeaning {
+			action = warning.Advice(s.Cause)
+		}
 		return []warning.Problem{{
 			Code: "pipelineSuspended", Severity: warning.Major, Message: warning.Clause("the pipeline is suspended: " + s.Cause),
-			Action:  fmt.Sprintf("remove the cause, and run '%s'", shellword.Gemello("pipeline", "resume").Operands(name)),
+			Action:  action,
 			Details: slices.DeleteFunc([]string{s.Cause, s.heldBackText()}, func(text string) bool { return text == "" }),
 		}}
 

@@ -40,6 +40,7 @@ type Status struct {
 	warningProblems []warning.Problem // have the Warnings as their details
 	loss            StateProblem      // the zero value if no state is lost
 	waitingEdit     string            // see waitingEditNote
+	awaitsMeaning   bool              // the migration has suspended the pipeline, and the cause has the remedy
 	records         remark.Tally      // what the pipeline has not used as it was sent in the last seven days
 	remedies        remark.Remedies
 }
@@ -127,6 +128,7 @@ func (rn *Runner) PipelineStatus(ctx context.Context, d pipelines.Definition, se
 	s.waitingEdit = waitingEditNote(&course, &d)
 	s.SnapshotBytes = snapshotBytes(sources.running, d.Name)
 	s.Handover = HandoverOf(&course)
+	s.awaitsMeaning = course.Current.Suspension != ""
 	s.Backfilled = !course.Backfilled.IsZero()
 	if s.Cause != "" {
 		s.State = "waiting"

@@ -131,7 +131,7 @@ func (s *service) readNodes(ctx context.Context, own causes.NodeHealth, f *cause
 		return slices.ContainsFunc(own.Components, func(c api.Component) bool { return c.Name == "node "+node })
 	})
 	if err == nil && len(silent) > 0 {
-		return errors.New("these nodes did not respond, or run an earlier version: " + strings.Join(silent, ", "))
+		return errors.New("these nodes did not respond: " + strings.Join(silent, ", "))
 	}
 	return err
 }

@@ -29,6 +29,20 @@ import (
 // when it was killed, and looks for all that was in it.
 func TestDataOfReleasesOpensWhole(t *testing.T) {
 	t.Parallel()
+	openEachRelease(t, func(*testing.T, string, string) {})
+}
+
+func TestDataOfReleasesOpensWholeAfterAKillAtEachStepOfTheMigration(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
+	t.Parallel()
+	openEachRelease(t, killAtEachStep)
+}
+
+// openEachRelease unpacks the directory of each release, prepares it, and checks it.
+func openEachRelease(t *testing.T, prepare func(t *testing.T, data, release string)) {
+	t.Helper()
 	archives, err := filepath.Glob(filepath.Join("..", "testdata", "released", "*.tar.gz"))
 	if err != nil || len(archives) == 0 {
 		t.Fatalf("no data of a release: %v", err)
@@ -41,7 +55,7 @@ func TestDataOfReleasesOpensWhole(t *testing.T) {
 			if err := unpackDir(archive, data); err != nil {
 				t.Fatal(err)
 			}
-			killAtEachStep(t, data, release)
+			prepare(t, data, release)
 
 			// Twice: what the first start has migrated is read by the second.
 			for _, first := range []bool{true, false} {
