@@ -11,8 +11,6 @@ import (
 	"github.com/gemello/gemello/hub/hubtest"
 )
 
-const latestOfAll = "SELECT TOP 100 deviceId, latest FROM devices ORDER BY deviceId"
-
 // report lets the devices d0 to d7 send one field each, with the device's number plus base as its value.
 func (h *harness) report(field string, base int) {
 	h.t.Helper()

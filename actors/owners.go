@@ -192,6 +192,8 @@ func (o *owners) committed(r *eventlog.Record) {
 		o.node.logger.Error("cannot decode a checkpoint, so the owner of its partition is unknown to this node; check that all nodes run the same version", "core", core, "offset", r.Offset, "err", err)
 		return
 	}
+	c.Zones = string(eventlog.HeaderValue(r, recovery.ZonesHeader)) // a standby copy must follow its owner to other rules
+
 	o.mu.Lock()
 	o.seen[core] = o.node.now()
 	o.mu.Unlock()

@@ -279,7 +279,8 @@ func (w *warm) reach(ctx context.Context, c *recovery.Checkpoint, entries []part
 
 // samePlans reports whether a core runs the same pipelines and routes at two checkpoints.
 func samePlans(a, b *recovery.Checkpoint) bool {
-	return a.PlanHash == b.PlanHash && a.EnrichedFrom == b.EnrichedFrom && slices.EqualFunc(a.Pipelines, b.Pipelines, func(x, y recovery.PipelineClock) bool {
+	sameRules := a.PlanHash == b.PlanHash && a.EnrichedFrom == b.EnrichedFrom && a.Zones == b.Zones
+	return sameRules && slices.EqualFunc(a.Pipelines, b.Pipelines, func(x, y recovery.PipelineClock) bool {
 		return x.ID == y.ID && x.From == y.From && x.Suspended == y.Suspended && x.Lane.Behind == y.Lane.Behind && x.Loss.Count == y.Loss.Count
 	})
 }

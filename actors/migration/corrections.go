@@ -179,8 +179,13 @@ func usesNewerGlobals(s *script) bool {
 	})
 }
 
+// sharesEventTime reports whether a fast clock can have changed rows. It has moved the records of other devices, which a
+// filter shows only in their time, or by leaving them out.
 func sharesEventTime(s *script) bool {
-	return s.hasNode(func(q *sql.Query) bool { return q.Timestamp != nil && len(q.Over) == 0 })
+	keepsAll := s.definition.EnsureDefaults().OnOutOfOrder == "adjust"
+	showsTime := slices.ContainsFunc(s.queries, (*sql.Query).KeepsState) || s.calls("SYSTEM.TIMESTAMP")
+
+	return (showsTime || !keepsAll) && s.hasNode(func(q *sql.Query) bool { return q.Timestamp != nil && len(q.Over) == 0 })
 }
 
 func hasLists(s *script) bool {

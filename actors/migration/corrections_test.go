@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -37,7 +38,8 @@ func TestWhichQueriesHaveACorrectedMeaning(t *testing.T) {
 		"SELECT MIN(v) AS m" + hourly:                                                                                     3,
 		"SELECT MAX(v) AS m" + hourly:                                                                                     4,
 		"SELECT TopOne(v) OVER (ORDER BY v DESC) AS m" + hourly:                                                           4,
-		"SELECT v INTO o FROM s TIMESTAMP BY t":                                                                           4,
+		"SELECT v INTO o FROM s TIMESTAMP BY t":                                                                           0,
+		"SELECT v, System.Timestamp() AS e INTO o FROM s TIMESTAMP BY t":                                                  4,
 		"SELECT INCREASE(v) AS used" + hourly + held:                                                                      6,
 		"WITH a AS (SELECT INCREASE(v) AS u FROM s GROUP BY deviceId, TumblingWindow(hour, 1)" + held + ") SELECT u INTO o FROM a": 6,
 		"SELECT TIME_AVG(v) AS a INTO o FROM devices GROUP BY deviceId, $twin.tags.tenant, TumblingWindow(hour, 1)" + held:         6,
@@ -125,5 +127,18 @@ func TestNewZoneRulesHaveAStep(t *testing.T) {
 	namesRules := func(s step) bool { return strings.HasSuffix(s.what, timezone.Version()) }
 	if !slices.ContainsFunc(steps(), namesRules) {
 		t.Errorf("no step leads to the time zone rules %s; add changeZones(%q) at the end of the steps", timezone.Version(), newestZones)
+	}
+}
+
+func TestTheCauseOfASuspensionIsShort(t *testing.T) {
+	t.Parallel()
+	var calls []string
+	for i := range 300 {
+		calls = append(calls, fmt.Sprintf("REGEXMATCH(REGEXMATCH(s, 'a%d'), 'b') = 1", i))
+	}
+
+	got := scriptOf(1, "SELECT s INTO o FROM s WHERE "+strings.Join(calls, " OR ")).suspension()
+	if len(got) > 2000 || !strings.Contains(got, "further places") {
+		t.Errorf("the cause has %d bytes: %.500s", len(got), got)
 	}
 }

@@ -76,7 +76,11 @@ func (h *Hub) correctPipeline(ctx context.Context, p *storedPipeline, writers []
 			whats = append(whats, c.what)
 		}
 		// A previous run cannot wait for its owner, so it writes its last rows by the new meaning.
-		if len(found) > 0 || (r != p.current() && r.suspension() != "") {
+		changesMeaning := r != p.current() && r.suspension() != ""
+		if changesMeaning {
+			whats = append(whats, "an edit was still waiting for a query that is to be suspended")
+		}
+		if len(found) > 0 || changesMeaning {
 			outdated = append(outdated, r)
 		}
 	}
@@ -96,7 +100,7 @@ func (h *Hub) correctPipeline(ctx context.Context, p *storedPipeline, writers []
 	if len(outdated) > 0 {
 		h.Logger.Info("the rows of a pipeline are outdated, because its meaning was corrected", "pipeline", p.name, "corrections", what)
 	}
-	doubts := h.outdate(p, outdated, reasons.MeaningCorrected, windows.Unset, "an upgrade has corrected the query's meaning")
+	doubts := h.outdate(p, outdated, reasons.MeaningCorrected, windows.Unset, "an upgrade has corrected the query's meaning ("+strings.ReplaceAll(what, "; ", ", ")+")")
 
 	// A run that has not begun has no state to compute again.
 	if isDivided && current.hasEntries() {

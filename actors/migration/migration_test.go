@@ -60,7 +60,7 @@ func allSettings(h *Hub) map[string]string {
 
 func TestAMigrationThatEndsAtAnyStepHasTheSameOutcome(t *testing.T) {
 	t.Parallel()
-	pipelines := []settings.Entry{stored(6, "used", counter), stored(0, "filter", "SELECT v INTO o FROM s TIMESTAMP BY t")}
+	pipelines := []settings.Entry{stored(6, "used", counter), stored(0, "filter", "SELECT System.Timestamp() AS e INTO o FROM s TIMESTAMP BY t")}
 	whole := releasedHub(t, pipelines...)
 	check(t, whole.Migrate(t.Context()))
 

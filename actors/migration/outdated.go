@@ -66,6 +66,10 @@ func (h *Hub) outdate(p *storedPipeline, runs []*storedRun, cause reasons.Code, 
 
 	past, open := map[string]windows.Span{}, map[string]windows.Span{}
 	for _, r := range runs {
+		if hasReadNothing := r.hasEntries() && r.progress().newest <= windows.MinTick; hasReadNothing && !r.run.Edited {
+			continue
+		}
+
 		for i, q := range r.queries {
 			if !q.FollowsWindow() {
 				if !slices.Contains(o.gap.Topics, q.Into) {
@@ -74,7 +78,7 @@ func (h *Hub) outdate(p *storedPipeline, runs []*storedRun, cause reasons.Code, 
 				continue
 			}
 
-			written, counting := r.windowsOf(i, windows.TickOf(now))
+			written, counting := r.windowsOf(i, cause, windows.TickOf(now))
 			affected := windows.Span{After: since, Until: windows.MaxTick}
 			past[q.Into] = past[q.Into].Join(written.Common(affected))
 			open[q.Into] = open[q.Into].Join(counting.Common(affected))
@@ -97,8 +101,12 @@ func (h *Hub) outdate(p *storedPipeline, runs []*storedRun, cause reasons.Code, 
 	return o
 }
 
-// windowsOf returns the ends of the windows that a query of a run has written, and of those that have records but no row.
-func (r *storedRun) windowsOf(query int, now windows.Tick) (written, counting windows.Span) {
+// largestMove is how far new zone rules can move an edge.
+const largestMove = 2 * windows.Hour
+
+// windowsOf returns the ends of the windows that a query of a run has written, and of those that depend on the records
+// which it has read since.
+func (r *storedRun) windowsOf(query int, cause reasons.Code, now windows.Tick) (written, counting windows.Span) {
 	p, parts := r.progress(), r.queries[query].Parts()
 	if p.highest <= windows.MinTick {
 		// A run that was restored from a backup file computes its open windows anew.
@@ -111,6 +119,11 @@ func (r *storedRun) windowsOf(query int, now windows.Tick) (written, counting wi
 	closed := reach.ClosedBy(parts, p.lowest)
 	if window := reach.RowWindow(r.queries[query]); window != nil {
 		closed = window.PreviousEnd(window.FirstEnd(closed + 1))
+	}
+
+	// If the edges are later now, the newest records are counted in the window after their own.
+	if cause == reasons.ZoneChanged {
+		p.newest += largestMove
 	}
 
 	last := reach.SwitchAfterLoss(parts, parts, p.newest, p.newest)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
@@ -43,20 +44,23 @@ func (h *Hub) storedPipelines() (all []*storedPipeline, _ error) {
 	if err != nil {
 		return nil, err
 	}
-	definitions, _, err := h.Settings.Pipelines()
-	if err != nil {
-		return nil, err
-	}
 
-	for _, d := range definitions {
+	// The node reports a damaged pipeline, which must not keep it from starting.
+	definitions, _ := h.Settings.WithPrefix(settings.Pipeline)
+	for _, key := range slices.Sorted(maps.Keys(definitions)) {
+		var d pipelines.Definition
+		if h.Settings.ParsePipeline(definitions[key], &d) != nil {
+			continue
+		}
+
 		course := h.Settings.Get(settings.PipelineCourse + d.Name)
 		p := &storedPipeline{name: d.Name}
 		p.course, err = settings.ParseCourse(d.Name, course)
 		if err != nil {
-			return nil, err
+			continue
 		}
 
-		for i, version := range rulesOfRuns(h.Settings.Get(settings.Pipeline+d.Name), course, hub) {
+		for i, version := range rulesOfRuns(definitions[key], course, hub) {
 			run, definition := &p.course.Current, d
 			if i < len(p.course.Previous) {
 				run, definition = &p.course.Previous[i], *p.course.Previous[i].Definition

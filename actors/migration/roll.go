@@ -51,7 +51,7 @@ func (h *Hub) CheckRoll(ctx context.Context) (alone bool, _ error) {
 	}
 	return false, fmt.Errorf("%w, and has changed nothing: %s, and then upgrade node by node; "+
 		"or stop all nodes, and then start them with this release (with Helm: run 'helm rollback' for the first way, "+
-		"or scale the StatefulSet to 0 replicas and back for the second)", ErrCannotRoll, obstacle)
+		"or delete the StatefulSet, which keeps its volumes, and run 'helm upgrade' for the second)", ErrCannotRoll, obstacle)
 }
 
 // obstacleToRolling says why nodes of this release cannot run beside the hub's nodes, and how to change that. It returns

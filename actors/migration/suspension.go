@@ -18,28 +18,47 @@ import (
 // replacement is a construct whose meaning has changed, and the text that has its old meaning.
 type replacement struct{ old, new string }
 
+// These limits keep the cause short, which is stored in the settings and in each checkpoint.
+const (
+	mostReplacements   = 4
+	longestReplacement = 160
+	longestRefusal     = 400
+)
+
 // replacements returns those that a script needs in order to keep its meaning.
 func (s *script) replacements() []replacement {
 	list := s.changedBuiltins()
 	if s.rules == 1 {
 		list = slices.Concat(list, s.changedMatches(), s.hiddenColumns())
 	}
-	return slices.Compact(list)
+
+	seen := map[replacement]bool{}
+	return slices.DeleteFunc(list, func(r replacement) bool {
+		isRepeat := seen[r]
+		seen[r] = true
+		return isRepeat
+	})
 }
 
 // suspension returns why a script must not run, or "" if it may.
 func (s *script) suspension() string {
+	all := s.replacements()
 	var olds, news []string
-	for _, r := range s.replacements() {
-		olds, news = append(olds, r.old), append(news, r.new)
+	for _, r := range all[:min(len(all), mostReplacements)] {
+		olds, news = append(olds, syntax.ClipTo(r.old, longestReplacement)), append(news, syntax.ClipTo(r.new, longestReplacement))
+	}
+
+	var likewise string
+	if len(all) > mostReplacements {
+		likewise = ", and likewise in further places"
 	}
 
 	switch {
 	case len(olds) > 0:
-		return fmt.Sprintf("an upgrade has changed the meaning of %s; to keep the results, apply the query with %s instead",
-			strings.Join(olds, " and "), strings.Join(news, " and "))
+		return fmt.Sprintf("an upgrade has changed the meaning of %s; to keep the results, apply the query with %s instead%s",
+			strings.Join(olds, " and "), strings.Join(news, " and "), likewise)
 	case s.refusal != nil:
-		return fmt.Sprintf("since an upgrade, the query is not valid; apply a corrected query (%v)", s.refusal)
+		return fmt.Sprintf("since an upgrade, the query is not valid; apply a corrected query (%s)", syntax.ClipTo(s.refusal.Error(), longestRefusal))
 	}
 	return ""
 }
@@ -90,7 +109,7 @@ var escapeOrFlags = regexp.MustCompile(`\\.|^\(\?-?i\).*`)
 // changedMatches finds the calls of REGEXMATCH, which respected case, and returned 1 instead of the position.
 func (s *script) changedMatches() (list []replacement) {
 	for _, call := range s.callsOf("REGEXMATCH") {
-		if len(call.Args) != 2 {
+		if len(call.Args) != 2 || len(list) > mostReplacements {
 			continue
 		}
 
@@ -123,10 +142,12 @@ func (s *script) changedMatches() (list []replacement) {
 // comparisonOf returns the comparison that has a call on its left, or nil.
 func (s *script) comparisonOf(call *syntax.Call) *syntax.BinaryExpr {
 	for _, x := range s.exprs {
-		if b, isBinary := x.(*syntax.BinaryExpr); isBinary && b.X.Position() == call.Pos && syntax.PrintExpr(b.X) == syntax.PrintExpr(call) {
-			if slices.Contains([]string{"=", "<>", "!=", ">"}, b.Op) {
-				return b
-			}
+		b, isBinary := x.(*syntax.BinaryExpr)
+		if !isBinary || !slices.Contains([]string{"=", "<>", "!=", ">"}, b.Op) {
+			continue
+		}
+		if left, isCall := b.X.(*syntax.Call); isCall && left.Pos == call.Pos && left.Name == call.Name {
+			return b
 		}
 	}
 	return nil
@@ -161,7 +182,7 @@ func (s *script) hiddenColumns() (list []replacement) {
 }
 
 // mostStandInEdits bounds the columns that a stand-in replaces.
-const mostStandInEdits = 32
+const mostStandInEdits = 256
 
 // findStandIn returns pipeline.Former.StandIn with its queries, or nothing if it finds no such text. It turns each column
 // that the compiler refuses into a member of the payload, which is what earlier releases have read there.

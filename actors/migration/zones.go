@@ -8,7 +8,6 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
-	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
@@ -24,7 +23,7 @@ const (
 )
 
 // changeZones returns the step from earlier time zone rules to the present ones. The cores move the edges of their open
-// windows by themselves. The step makes the rows outdated that have a moved edge, or a local time that is another one now.
+// windows after the last step. The step makes the rows outdated that have a moved edge, or a local time that is another one now.
 func changeZones(version string) func(context.Context, *Hub) (change, error) {
 	return func(ctx context.Context, h *Hub) (change, error) {
 		all, err := h.storedPipelines()
@@ -189,14 +188,16 @@ func (s *script) firstChangedTime(version string) windows.Tick {
 	return first
 }
 
-// WriterOf describes the release that has written the checkpoint of a pipelines core, or returns nil for this release.
-// It does not depend on the steps that are done, because a cluster that rolls has done none.
-func WriterOf(c *recovery.Checkpoint) *pipelines.EarlierRelease {
-	if c.Zones == timezone.Version() {
+// LastRelease describes the release from which a cluster can roll.
+func LastRelease() *pipelines.EarlierRelease { return ReleaseWith(firstZones) }
+
+// ReleaseWith describes the release whose checkpoints name a version of the zone rules, or returns nil for this release.
+func ReleaseWith(zones string) *pipelines.EarlierRelease {
+	if zones == timezone.Version() {
 		return nil
 	}
 
-	version := cmp.Or(c.Zones, firstZones)
+	version := cmp.Or(zones, firstZones)
 	return &pipelines.EarlierRelease{Zones: version, MayDiffer: func(d *pipelines.Definition, queries []*sql.Query) bool {
 		return d.Former.Migrated || parseScript(*d, queries).usesChangedZone(version)
 	}}

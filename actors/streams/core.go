@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/host"
-	"github.com/gemello/gemello/actors/migration"
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/marks"
 	"github.com/gemello/gemello/actors/partition/pipelines"
@@ -95,8 +94,9 @@ func (c *pipelinesCore) Checkpoint(cp *recovery.Checkpoint) {
 	c.clocks = clocks
 	cp.SettingsVersion = version
 	cp.SetFormerConstants()
-	if !c.Adopting() {
-		cp.Zones = timezone.Version()
+	cp.Zones = timezone.Version()
+	if earlier := c.Adopting(); earlier != nil {
+		cp.Zones = earlier.Zones
 	}
 	cp.EnrichedFrom = uint64(c.EnrichedFrom() + 1)
 	cp.Arrival, cp.Watermark = int64(windows.Unset), int64(windows.Unset)
@@ -235,7 +235,7 @@ func (h *pipelinesHooks) Differs(c host.Core) bool {
 	if c.(*pipelinesCore).Unfinished() {
 		return len(h.runner.refusedBy(h.source, h.partition)) > 0
 	}
-	if c.(*pipelinesCore).Adopting() || c.(*pipelinesCore).switchesEnrichments() {
+	if c.(*pipelinesCore).finishesAdoption(h.plan()) || c.(*pipelinesCore).switchesEnrichments() {
 		return true
 	}
 	if !c.(*pipelinesCore).HasReferences(h.plan().references) {
@@ -250,6 +250,12 @@ func (h *pipelinesHooks) Change(c host.Core) (bool, error) {
 	refused := h.runner.refusedBy(h.source, h.partition)
 	if core.direct(plans); core.Unfinished() {
 		return core.SuspendRefused(refused)
+	}
+	adopted := core.finishesAdoption(plans)
+	if adopted {
+		if err := core.FinishAdoption(); err != nil {
+			return false, err
+		}
 	}
 	changed, err := core.Switch(plans.pipelines, plans.version, refused)
 	if err == nil {
@@ -271,7 +277,7 @@ func (h *pipelinesHooks) Change(c host.Core) (bool, error) {
 		err = core.BeginChains()
 	}
 	core.publishReport()
-	return core.switchTwins() || changed || updated, err
+	return core.switchTwins() || changed || adopted || updated, err
 }
 
 // Began implements host.Hooks.
@@ -366,6 +372,7 @@ func (rn *Runner) restorePipelines(ctx context.Context, s *source, p, partitions
 func (c *pipelinesCore) restore(ctx context.Context, r host.Restoring) (from int64, err error) {
 	rn, plans, cp := c.runner, c.source.planOf(c.partition), r.Checkpoint
 	c.direct(plans)
+	c.BeginAdoption(plans.writerOf(cp))
 	if cp == nil {
 		offsets, err := rn.Log.PartitionOffsets(ctx, c.source.topic, c.partition)
 		if err != nil {
@@ -374,7 +381,7 @@ func (c *pipelinesCore) restore(ctx context.Context, r host.Restoring) (from int
 		c.Skip(offsets.Start)
 		return offsets.Start, nil
 	}
-	c.Recover(pipelines.Recovery{Position: cp.Offset, Input: pipelines.Retained(r.Input), OldStore: r.OldStore, MayLose: r.MayLose, Earlier: migration.WriterOf(cp)})
+	c.Recover(pipelines.Recovery{Position: cp.Offset, Input: pipelines.Retained(r.Input), OldStore: r.OldStore, MayLose: r.MayLose})
 	if r.Usable {
 		saved, err := recovery.DecodeCheckpoint(r.Applied.Extra)
 		if err != nil {

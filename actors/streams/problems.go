@@ -41,7 +41,7 @@ func (s *Status) stateProblem() []warning.Problem {
 	switch s.State {
 	case "suspended":
 		action := fmt.Sprintf("remove the cause, and run '%s'", shellword.Gemello("pipeline", "resume").Operands(name))
-		if s.awaitsMeaning {
+		if s.AwaitsMeaning {
 			action = warning.Advice(s.Cause)
 		}
 		return []warning.Problem{{

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/gemello/gemello/actors/migration"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams/catalog"
@@ -126,7 +127,7 @@ func (rn *Runner) startSources(ctx context.Context, next assignment, runs settin
 		defs := next.runs[topic]
 		plan := &sourcePlan{
 			version: runs.Version, pipelines: defs, references: rn.newestReferences(defs), enriched: rn.catalog.Enriches(),
-			courses: runs.Courses, stopped: stopped,
+			courses: runs.Courses, stopped: stopped, awaitsMigration: migration.IsPending(rn.Settings),
 		}
 
 		if err := rn.ensureSource(ctx, topic, plan, next.results); err != nil {

@@ -57,12 +57,13 @@ type refusal struct {
 
 // sourcePlan are the pipelines of one source as of a version of the settings.
 type sourcePlan struct {
-	version    uint64
-	pipelines  []pipelines.Definition
-	references map[string]uint64           // IDs of the newest versions of their reference data, by key
-	courses    map[string]*settings.Course // by name, also of other sources' pipelines
-	stopped    map[string]string           // see sendersToStop
-	enriched   bool                        // queries see message enrichments
+	version         uint64
+	pipelines       []pipelines.Definition
+	references      map[string]uint64           // IDs of the newest versions of their reference data, by key
+	courses         map[string]*settings.Course // by name, also of other sources' pipelines
+	stopped         map[string]string           // see sendersToStop
+	awaitsMigration bool                        // nodes of an earlier release may run
+	enriched        bool                        // queries see message enrichments
 
 	// byPartition is nil unless the source is a shuffle topic. Its last plan has no pipelines, and also
 	// applies to all later partitions.
@@ -141,7 +142,8 @@ func (rn *Runner) ensureSource(ctx context.Context, topic string, p *sourcePlan,
 		if err := rn.begin(s, added); err != nil {
 			return err
 		}
-		if !old.sameRuns(p) || !maps.Equal(old.references, p.references) || old.enriched != p.enriched {
+		sameInput := maps.Equal(old.references, p.references) && old.enriched == p.enriched
+		if !old.sameRuns(p) || !sameInput || old.awaitsMigration != p.awaitsMigration {
 			for _, h := range s.hosts() {
 				h.Tell()
 			}

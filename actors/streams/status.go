@@ -31,6 +31,8 @@ type Status struct {
 	CatchUp    CatchUp   // while the state is StateCatchingUp
 	Handover   *Handover // of the newest edit; nil: there is none
 	Backfilled bool      // the pipeline was started in the past
+	// AwaitsMeaning says that the migration has suspended the pipeline. Only its owner may end that, as Cause says.
+	AwaitsMeaning bool
 
 	SnapshotBytes int64
 
@@ -40,7 +42,6 @@ type Status struct {
 	warningProblems []warning.Problem // have the Warnings as their details
 	loss            StateProblem      // the zero value if no state is lost
 	waitingEdit     string            // see waitingEditNote
-	awaitsMeaning   bool              // the migration has suspended the pipeline, and the cause has the remedy
 	records         remark.Tally      // what the pipeline has not used as it was sent in the last seven days
 	remedies        remark.Remedies
 }
@@ -128,7 +129,7 @@ func (rn *Runner) PipelineStatus(ctx context.Context, d pipelines.Definition, se
 	s.waitingEdit = waitingEditNote(&course, &d)
 	s.SnapshotBytes = snapshotBytes(sources.running, d.Name)
 	s.Handover = HandoverOf(&course)
-	s.awaitsMeaning = course.Current.Suspension != ""
+	s.AwaitsMeaning = course.Current.Suspension != ""
 	s.Backfilled = !course.Backfilled.IsZero()
 	if s.Cause != "" {
 		s.State = "waiting"

@@ -35,3 +35,10 @@ func TestLostStateIsAProblemUntilARepairHasRun(t *testing.T) {
 		}
 	}
 }
+
+func TestTheProblemOfAMigratedSuspensionAdvisesTheReplacement(t *testing.T) {
+	s := Status{State: "suspended", AwaitsMeaning: true, Cause: "the meaning of a.$tags has changed; apply the query with a.[$tags]; it expires on 2027-01-16"}
+	if got := s.stateProblem()[0].Action; got != "apply the query with a.[$tags]; it expires on 2027-01-16" {
+		t.Errorf("the action is %q", got)
+	}
+}

@@ -159,7 +159,7 @@ func (d *Driver) apply(ctx context.Context, def *pipeline.Definition) error {
 		return err
 	}
 	status, err := d.o.Runner.Pipelines(ctx, def.Name)
-	if len(status) == 1 && status[0].State == "suspended" {
+	if len(status) == 1 && status[0].State == "suspended" && !status[0].AwaitsMeaning {
 		_, err = d.o.Editor.ResumePipeline(ctx, def.Name, audit)
 	}
 	return err

@@ -59,7 +59,7 @@ type Checkpoint struct {
 	// record's value, but of its RemarksHeader, which earlier releases ignore.
 	Remarks []byte
 	// Zones is the version of the time zone rules of a pipelines core, which is in the ZonesHeader. It is empty in the
-	// checkpoints of the releases up to 0.7, and while a core adopts their state.
+	// checkpoints of the releases up to 0.7.
 	Zones string
 }
 

@@ -141,6 +141,8 @@ func (t *Table) Reported(s Selection) (found Set) {
 			closed := t.Now - w.Delay
 			if e.State == Pending {
 				closed -= QuietFor
+			} else if e.Cause.Code.IsOfUpgrade() { // a busy partition writes its rows long before the delay has passed
+				closed = t.Now
 			}
 			e.Ends = e.Ends.Common(s.Ends)
 			if !w.Open {

@@ -120,6 +120,11 @@ func (r Reason) MayPass() bool {
 	return false
 }
 
+// IsOfUpgrade reports whether the code is the cause of a doubt that the migration has stored.
+func (c Code) IsOfUpgrade() bool {
+	return c == MeaningCorrected || c == ZoneChanged || c == OpenAtUpgrade
+}
+
 // LosesRows reports whether the code is the cause of a doubt about rows that are gone, or were never written.
 func (c Code) LosesRows() bool {
 	return c == InputLost || c == Restored || c == TopicReplaced || c == SourceRefilled

@@ -20,7 +20,7 @@ var texts = map[Code]string{
 	KeptEarlier:      "they needed a repair before the upgrade",
 	MeaningCorrected: "an upgrade has corrected how the query computes its rows",
 	ZoneChanged:      "an upgrade has brought new rules for the query's time zone",
-	OpenAtUpgrade:    "they were open during an upgrade that has corrected the query or its time zone",
+	OpenAtUpgrade:    "they depend on readings from before an upgrade that has corrected the query or its time zone",
 	SourceCorrected:  "rows of the source were corrected",
 
 	CountedTwice:   "a restore has made the source repeat rows, which they may count twice",

@@ -2,6 +2,8 @@ package pipelines
 
 import (
 	"errors"
+	"fmt"
+	"slices"
 
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
@@ -19,7 +21,11 @@ import (
 //     close no window that the checkpoint has open, because a replay writes no rows.
 //  2. At the checkpoint, it raises its clocks to the committed ones. That silently closes the windows whose rows the
 //     release has written.
-//  3. The host saves the state. Until then, its checkpoints look like those of the release, so a kill repeats all steps.
+//  3. When the hub is migrated, the host saves the state and calls [Core.FinishAdoption]. Until then, the checkpoints look
+//     like those of the release, so a kill repeats all steps.
+//
+// Up to step 3, the windows have the edges of the release's time zone rules. So the replay puts each record into the window
+// that has counted it, and all nodes of a cluster that rolls can read each other's state.
 //
 // # Invariants
 //
@@ -34,8 +40,47 @@ type EarlierRelease struct {
 	MayDiffer func(*Definition, []*sql.Query) bool
 }
 
-// Adopting reports whether step 3 of [EarlierRelease] is still to come.
-func (c *Core) Adopting() bool { return c.adopting }
+// BeginAdoption must be called before the core is restored. A core without a checkpoint needs it too, as long as nodes of
+// the release may take the core over.
+func (c *Core) BeginAdoption(of *EarlierRelease) { c.adopting = of }
+
+// Adopting returns the release whose state the core adopts, or nil after step 3.
+func (c *Core) Adopting() *EarlierRelease { return c.main().adopting }
+
+// FinishAdoption moves the open windows to the present zone rules. It must follow a Save, and precede a Switch.
+func (c *Core) FinishAdoption() error {
+	if c.adopting == nil {
+		return nil
+	}
+	if err := c.part(); err != nil {
+		return err
+	}
+
+	moving := slices.DeleteFunc(slices.Clone(c.pipes), func(p *pipeline) bool { return !p.hasFormerEdges() })
+	behind := slices.DeleteFunc(slices.Clone(c.lanes), func(l *lane) bool {
+		return !slices.ContainsFunc(l.core.pipes, (*pipeline).hasFormerEdges)
+	})
+	c.adopting = nil
+
+	// Loading the saved state converts it: see windows.Window.PresentEdge.
+	for _, p := range moving {
+		if err := errors.Join(p.release(), p.open(), p.load()); err != nil {
+			return fmt.Errorf("pipeline %q: %w", p.def.Name, err)
+		}
+	}
+
+	// The store has no state of a lane, so a lane starts again from its snapshot or its input.
+	for _, l := range behind {
+		l.feed = nil
+		if err := l.reset(); err != nil {
+			return err
+		}
+	}
+
+	c.rescan()
+	c.unsaved++
+	return nil
+}
 
 // IDsOf returns the IDs that the entries of a run have in the core's checkpoints, in their order.
 func (c *Core) IDsOf(d Definition) ([]string, error) {
@@ -43,10 +88,10 @@ func (c *Core) IDsOf(d Definition) ([]string, error) {
 	return idsOf(pipes), err
 }
 
-// mayDiffer reports whether an earlier release has written the checkpoint, and may have evaluated the pipeline in another way.
+// mayDiffer reports whether an earlier release may have evaluated the pipeline's committed input in another way.
 func (p *pipeline) mayDiffer() bool {
-	earlier := p.core.recovery.Earlier
-	if earlier == nil {
+	earlier := p.core.adopting
+	if earlier == nil || !p.core.recovery.running {
 		return false
 	}
 
@@ -54,38 +99,34 @@ func (p *pipeline) mayDiffer() bool {
 	return earlier.MayDiffer(&p.def, queries)
 }
 
-// beginAdoption prepares step 1 of [EarlierRelease], given the pipeline's entry in the checkpoint.
-func (p *pipeline) beginAdoption(at *Clock) {
-	switch c := p.core; {
-	case p.mayDiffer():
-		c.adopting = true
-		p.closesUpTo = p.stillOpenAfter(at.Clocks.Watermark, c.recovery.Earlier.Zones)
-
-	case c.lane != nil && p.def.Former.Migrated:
-		// A lane may have stood still since the upgrade. Nothing compares it with its checkpoint, so it needs only this step.
+// limitReplay prepares step 1 of [EarlierRelease], given the pipeline's entry in the checkpoint. A lane may have stood still
+// since the upgrade. Nothing compares it with its checkpoint, so it needs only this step.
+func (p *pipeline) limitReplay(at *Clock) {
+	if isOldLane := p.core.lane != nil && p.def.Former.Migrated; isOldLane || p.mayDiffer() {
 		p.closesUpTo = at.Clocks.Watermark
 	}
 }
 
-// stillOpenAfter returns the watermark at which the present windows are as open as they were at a committed watermark
-// under other zone rules. If a day now ends at 07:00 instead of 08:00, and the watermark was 07:30, that is 07:00.
-func (p *pipeline) stillOpenAfter(committed windows.Tick, zones string) windows.Tick {
-	limit := committed
-	for _, n := range p.nodes {
-		if n.query.Window == nil || committed == windows.Unset {
-			continue
-		}
-		zone, hasZone := n.query.Window.Zone.(timezone.Zone)
-		if !hasZone {
-			continue
-		}
-
-		before := *n.query.Window
-		before.Zone, _, _ = zone.Under(zones)
-		_, openEnd := before.Slice(committed)
-		limit = min(limit, n.query.Window.PresentEdge(openEnd))
+// window returns the window of the node's stage, or nil.
+func (n *node) window() *windows.Window {
+	earlier := n.pipeline.core.Adopting()
+	if earlier == nil || n.query.Window == nil {
+		return n.query.Window
 	}
-	return limit
+
+	zone, hasZone := n.query.Window.Zone.(timezone.Zone)
+	if !hasZone || !zone.WasRevised() {
+		return n.query.Window
+	}
+	if n.formerWindow == nil {
+		n.formerWindow = new(*n.query.Window)
+		n.formerWindow.Zone, _, _ = zone.Under(earlier.Zones)
+	}
+	return n.formerWindow
+}
+
+func (p *pipeline) hasFormerEdges() bool {
+	return slices.ContainsFunc(p.nodes, func(n *node) bool { return n.window() != n.query.Window })
 }
 
 // adopt makes step 2 of [EarlierRelease].

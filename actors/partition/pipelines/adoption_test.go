@@ -12,18 +12,20 @@ import (
 	"github.com/gemello/gemello/actors/partition/partitiontest"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/timezone"
 )
 
-const earlierZones = "2025c"
+var lastRelease = &EarlierRelease{Zones: "2025c", MayDiffer: func(*Definition, []*sql.Query) bool { return true }}
 
-// upgrade recovers from the checkpoint as from that of an earlier release.
+// upgrade recovers from the checkpoint as from that of an earlier release, and finishes the adoption.
 func (r *rig) upgrade(e ending) {
 	r.t.Helper()
-	r.compile = nil
-	r.earlier = &EarlierRelease{Zones: earlierZones, MayDiffer: func(*Definition, []*sql.Query) bool { return true }}
+	r.earlier = lastRelease
 	r.crash(e)
 	r.earlier = nil
+
+	r.flush()
+	r.check(r.core.FinishAdoption())
+	r.change()
 }
 
 func (r *rig) sendAt(at windows.Tick, members string) {
@@ -37,16 +39,6 @@ func (r *rig) values(name string) (list []string) {
 		list = append(list, member.FindStringSubmatch(row)[1])
 	}
 	return list
-}
-
-func compileWithEarlierZones(d *Definition, single bool) ([]*sql.Query, error) {
-	queries, err := Compile(d, single)
-	for _, q := range queries[0].Nodes() {
-		if q.Window != nil {
-			q.Window.Zone, _, _ = q.Window.Zone.(timezone.Zone).Under(earlierZones)
-		}
-	}
-	return queries, err
 }
 
 // In Vancouver, a day of December 2026 ended at 08:00 UTC, and now ends at 07:00. The upgrade comes before, between and
@@ -64,9 +56,9 @@ func TestOpenWindowsKeepTheirCountsUnderNewZoneRules(t *testing.T) {
 
 	for name, query := range queries {
 		// The 38th record is at 06:40, the 39th at 07:10, and the 41st at 08:10.
-		for _, c := range []struct{ flushed, committed int }{{20, 30}, {20, 39}, {39, 39}, {39, 40}, {41, 41}, {45, 50}} {
+		for _, c := range []struct{ flushed, committed int }{{20, 30}, {20, 39}, {39, 39}, {39, 40}, {20, 41}, {41, 41}, {45, 50}} {
 			g := newRig(t, Options{Source: "s", SinglePartition: true}, 0)
-			g.compile = compileWithEarlierZones
+			g.earlier = lastRelease
 			g.fresh(0)
 			g.plans([]Definition{{Name: "p", Query: query, Early: windows.Minute}}, nil)
 
@@ -87,16 +79,16 @@ func TestOpenWindowsKeepTheirCountsUnderNewZoneRules(t *testing.T) {
 			g.tick(noon + 3*windows.Day)
 			g.commit()
 
-			// The records of the hour between the edges stay in the first day if that was saved or written with them.
-			first, ends := 38, []string{"2026-12-10T07:00:00", "2026-12-11T07:00:00"}
+			// The records of the hour between the edges stay in the first day if they were counted before the upgrade.
+			ends := []string{"2026-12-10T07:00:00", "2026-12-11T07:00:00"}
 			if c.committed > 40 {
 				ends[0] = "2026-12-10T08:00:00"
 			}
-			applied := c.flushed
+			counted := c.committed
 			if name == "counter" { // its newest record still waits for the watermark
-				applied--
+				counted--
 			}
-			first = min(max(first, applied), 40)
+			first := min(max(38, counted), 40)
 			want := []string{fmt.Sprint(first), fmt.Sprint(80 - first)}
 			if name == "counter" {
 				want[0] = fmt.Sprint(first - 1)

@@ -118,7 +118,7 @@ type Core struct {
 	marks        marks.Set // since the last Take
 	losses       marks.Set // since the last TakeLosses
 	recovery     Recovery
-	adopting     bool // see Adopting
+	adopting     *EarlierRelease // nil in the core of a lane
 
 	// Of runs that are behind the core's position, or write only some of their rows: see lane.
 	lanes   []*lane
@@ -254,6 +254,9 @@ func (c *Core) Suppress(on bool) {
 		}
 	}
 }
+
+// Suppressed reports whether the core replays committed input.
+func (c *Core) Suppressed() bool { return c.suppressed }
 
 // Effects returns what was effected since the last Take.
 func (c *Core) Effects() *partition.Effects { return c.effects }

@@ -33,14 +33,9 @@ func (p *pipeline) fire(over []byte) (err error) {
 
 // fireKey closes the windows of the leaves that the watermark of one key has passed.
 func (p *pipeline) fireKey(over []byte) error {
-	w := p.timeline.Watermark(over)
-	if earlier := p.core.recovery.Earlier; earlier != nil { // a checkpoint lacks the watermarks of keys
-		w = p.stillOpenAfter(w, earlier.Zones)
-	}
-
 	for _, n := range p.nodes {
 		if s, ok := n.stage.(stage.Direct); ok && n.query.IsLeaf() {
-			if err := s.AdvanceKey(over, w); err != nil {
+			if err := s.AdvanceKey(over, p.timeline.Watermark(over)); err != nil {
 				return err
 			}
 		}

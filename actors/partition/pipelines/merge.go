@@ -56,7 +56,7 @@ func (c *Core) merge(r *partition.Record) error {
 		}
 		p.figures.Work++
 		p.node.rowsIn++
-		s.time = p.query.Window.PresentEdge(s.time)
+		s.time = p.node.window().PresentEdge(s.time)
 		before := p.timeline.Clocks()
 		if p.horizon != nil {
 			p.horizon.note(p, r.Offset, s.time, before)

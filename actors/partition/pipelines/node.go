@@ -58,6 +58,8 @@ type node struct {
 	limited bool // APPLY multiplies the rows that the node gets or makes
 	given   given
 	refused bool // it has given a dead letter
+
+	formerWindow *windows.Window // see window
 }
 
 // heldRowWork is the cost of a row that HOLD makes without a record, in units of RecordTime. It

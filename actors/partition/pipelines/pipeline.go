@@ -57,7 +57,7 @@ type pipeline struct {
 	format     *format      // nil: all pipelines of the core read JSON
 	inherited  windows.Tick // see firstWatermark
 	accepts    bool         // late records may revise rows
-	closesUpTo windows.Tick // limits the watermark of the stages: see beginAdoption
+	closesUpTo windows.Tick // limits the watermark of the stages: see limitReplay
 	suspended  bool
 	cause      string
 	skips      string // rows for which user functions are not called: see calls

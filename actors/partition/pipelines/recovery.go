@@ -17,9 +17,8 @@ type Recovery struct {
 	OldStore bool
 	// MayLose lets a pipeline continue although its state cannot be rebuilt: see Loss. A standby copy may not.
 	MayLose bool
-	// Earlier is nil unless an earlier release has written the checkpoint.
-	Earlier *EarlierRelease
 
+	running    bool // from Recover to the first Check
 	journalCut bool
 }
 
@@ -34,7 +33,10 @@ type Retained struct {
 var ErrInputGone = errors.New("retention has deleted input that its state was computed from, and it has no usable snapshot")
 
 // Recover must be called before Resume or Rebuild. It applies until the first Check.
-func (c *Core) Recover(r Recovery) { c.recovery = r }
+func (c *Core) Recover(r Recovery) {
+	c.recovery = r
+	c.recovery.running = true
+}
 
 // JournalCut tells the core that retention has deleted journal entries which its replay may need.
 func (c *Core) JournalCut() { c.recovery.journalCut = true }

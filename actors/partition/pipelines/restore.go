@@ -228,7 +228,7 @@ func (c *Core) restore(defs []Definition, version uint64, checkpoint []Clock, fi
 		p.from, p.suspended, p.cause = at.From, at.Suspended, at.Reason
 		p.laned, p.born, p.skips = at.Lane.Used, at.Lane.Born, at.Skips
 		p.resumeAt(at)
-		p.beginAdoption(at)
+		p.limitReplay(at)
 		if err := fill(p, at); err != nil {
 			return fmt.Errorf("pipeline %q: %w", p.def.Name, err)
 		}

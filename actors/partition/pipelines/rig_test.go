@@ -30,9 +30,7 @@ type rig struct {
 	version uint64
 	refused map[string]string
 	duties  map[Run]*Duty
-	// earlier is the release that the next recovery takes to have written the checkpoint.
-	earlier *EarlierRelease
-	compile func(*Definition, bool) ([]*sql.Query, error) // nil: Compile
+	earlier *EarlierRelease // whose state the cores adopt; nil: the hub is migrated
 
 	journal []partition.Entry
 	rows    []string // committed outputs
@@ -98,9 +96,6 @@ func (r *rig) fresh(position int64) {
 	}
 	r.cores++
 	o := r.options
-	if r.compile != nil {
-		o.Compile = r.compile
-	}
 	o.State, o.Actors.TopicPrefix = r.store, stateTopic
 	o.Snapshots = SnapshotOptions{Load: r.loadSnapshot}
 	o.PieceBytes = cmp.Or(o.PieceBytes, 3*workBytes)
@@ -116,6 +111,7 @@ func (r *rig) fresh(position int64) {
 	r.core = New(o, position)
 	r.core.Effects().Pool = partitiontest.SmallChunks{}
 	r.core.Direct(r.duties)
+	r.core.BeginAdoption(r.earlier)
 }
 
 func (r *rig) check(err error) {

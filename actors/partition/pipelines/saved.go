@@ -31,7 +31,7 @@ func (c *Core) Save(b windows.Batch) error {
 	if err := c.saveActors(b); err != nil {
 		return err
 	}
-	c.unsaved, c.unsavedBytes, c.adopting = 0, 0, false
+	c.unsaved, c.unsavedBytes = 0, 0
 	return nil
 }
 

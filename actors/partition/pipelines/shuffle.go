@@ -166,7 +166,7 @@ func (p *pipeline) passed(w windows.Tick) windows.Tick {
 	if !p.segment.partials {
 		return w - 1
 	}
-	lo, _ := p.sender.Window.Slice(w)
+	lo, _ := p.nodes[len(p.nodes)-1].window().Slice(w)
 	return lo
 }
 

@@ -56,7 +56,7 @@ func (r *rig) recovery() Recovery {
 	if len(r.snapshots) == 0 || r.mayLose {
 		start = r.expired
 	}
-	return Recovery{Position: r.last.position, Input: r.retained(start), OldStore: r.saved != nil && r.saved.position < start, MayLose: r.mayLose, Earlier: r.earlier}
+	return Recovery{Position: r.last.position, Input: r.retained(start), OldStore: r.saved != nil && r.saved.position < start, MayLose: r.mayLose}
 }
 
 func (r *rig) retained(start int64) Retained {

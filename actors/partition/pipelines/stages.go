@@ -32,20 +32,26 @@ func (n *node) newStage(storage stage.Storage) (stage.Stage, error) {
 			return n.pipeline.work()
 		}
 	}
+	if window := n.window(); window != n.query.Window {
+		former := *n.query
+		former.Window = window
+		return execution.NewStage(&former, n.env, storage, n)
+	}
 	return execution.NewStage(n.query, n.env, storage, n)
 }
 
 func (n *node) hoppingOptions(storage stage.Storage) hopping.Options {
 	return hopping.Options{
-		Windows: n.pipeline.windowOptions(n.query), Storage: storage, Emit: n.Result,
+		Windows: n.pipeline.windowOptions(n), Storage: storage, Emit: n.Result,
 		Refuse:  func(row *stage.Row, aggregates uint64) { n.refuse(row, n.query.RefusedText(aggregates)) },
 		Depends: &n.pipeline.depends, Feeds: n.next != nil,
 	}
 }
 
-// windowOptions are those of the windows of one of the pipeline's queries.
-func (p *pipeline) windowOptions(q *sql.Query) windows.Options {
-	policy, window, grace, partials := p.policy(), *q.Window, q.Grace, q == p.sender && p.segment.partials
+// windowOptions are those of the windows of one of the pipeline's nodes.
+func (p *pipeline) windowOptions(n *node) windows.Options {
+	q := n.query
+	policy, window, grace, partials := p.policy(), *n.window(), q.Grace, q == p.sender && p.segment.partials
 	late := policy.OnLate == windows.Accept || policy.OnOutOfOrder == windows.Accept
 	if partials {
 		window = window.Slices()

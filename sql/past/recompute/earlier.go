@@ -202,7 +202,7 @@ func (r *repair) survey(t *topic) error {
 		case r.withdraws():
 			found := r.obstacleTo(t, new(writtenRow(record, label)))
 			leavesOverlap := !t.succeeds(label, r.owned) && !r.spares(t, label) // a careful request withdraws nothing
-			if found == nil || leavesOverlap {                               // step 4 withdraws the row, or the next piece does
+			if found == nil || leavesOverlap {                                  // step 4 withdraws the row, or the next piece does
 				return nil
 			}
 			if found.kind == earlierRow { // such obstacles must not spread from row to row

@@ -44,4 +44,6 @@ func (t *topic) hasMoved(label *rowid.Label) bool {
 }
 
 // spares reports whether the piece keeps an earlier row only because it is careful.
-func (r *repair) spares(t *topic, label *rowid.Label) bool { return r.piece.Careful && !t.hasMoved(label) }
+func (r *repair) spares(t *topic, label *rowid.Label) bool {
+	return r.piece.Careful && !t.hasMoved(label)
+}
