@@ -86,3 +86,13 @@ func FuzzFiniteScripts(f *testing.F) {
 		}
 	})
 }
+
+func TestAConditionMayReadAColumnBehindTheStarsOfAJoin(t *testing.T) {
+	const text = `WITH joined AS (SELECT *, b.* FROM s a JOIN s b ON a.k = b.k AND DATEDIFF(second, a, b) BETWEEN 0 AND 5),
+		named AS (SELECT p.*, p AS deviceId FROM joined)
+		SELECT COUNT(*) FROM named a WHERE a.deviceId = v`
+
+	if _, err := Compile(text, Options{Finite: true}); err != nil {
+		t.Error(err)
+	}
+}
