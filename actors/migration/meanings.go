@@ -58,7 +58,7 @@ func correctMeanings(ctx context.Context, h *Hub) (change, error) {
 	return joined(changes), nil
 }
 
-// correctPipeline prepares the change of one pipeline. No core runs, so the course that it has read stays valid.
+// correctPipeline prepares the change of one pipeline.
 func (h *Hub) correctPipeline(ctx context.Context, p *storedPipeline, writers []*sql.Query) (change, error) {
 	var whats []string
 	var outdated []*storedRun
@@ -109,7 +109,13 @@ func (h *Hub) correctPipeline(ctx context.Context, p *storedPipeline, writers []
 		p.course.Current.Suspension, p.course.Current.Former.StandIn = old.Suspension, old.Former.StandIn
 	}
 
-	return func(values map[string][]byte) ([]settings.Entry, error) { return doubts.entries(values, p.course) }, nil
+	return func(values map[string][]byte) ([]settings.Entry, error) {
+		// A cluster that has rolled runs its cores and takes edits meanwhile. The step is then made again.
+		if p.hasChangedIn(values) {
+			return nil, fmt.Errorf("pipeline %q has changed during the step", p.name)
+		}
+		return doubts.entries(values, p.course)
+	}, nil
 }
 
 func hasEffect(found []correction, effect stateEffect) bool {

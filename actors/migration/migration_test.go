@@ -171,3 +171,17 @@ func TestATypeWhoseZoneHasChangedNeedsAReread(t *testing.T) {
 		t.Errorf("the rereads of the type are %s", got)
 	}
 }
+
+func TestAStepDoesNotOverwriteAPipelineThatHasChangedMeanwhile(t *testing.T) {
+	t.Parallel()
+	h := releasedHub(t, stored(6, "used", counter))
+	changed, err := correctMeanings(t.Context(), h)
+	check(t, err)
+
+	check(t, h.Settings.Put(t.Context(), stored(7, "used", "SELECT v INTO used FROM s")))
+	if err := h.Settings.Transact(t.Context(), changed); err == nil {
+		t.Error("the step has stored the course of the earlier definition")
+	}
+
+	check(t, h.Migrate(t.Context()))
+}

@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -20,6 +21,14 @@ type storedPipeline struct {
 	name   string
 	course settings.Course
 	runs   []*storedRun // the oldest first; the last one has the stored definition
+
+	readDefinition, readCourse []byte // the values of its settings
+}
+
+// hasChangedIn reports whether some settings have another definition or course than the step has read.
+func (p *storedPipeline) hasChangedIn(values map[string][]byte) bool {
+	isSameDefinition := bytes.Equal(values[settings.Pipeline+p.name], p.readDefinition)
+	return !isSameDefinition || !bytes.Equal(values[settings.PipelineCourse+p.name], p.readCourse)
 }
 
 func (p *storedPipeline) current() *storedRun { return p.runs[len(p.runs)-1] }
@@ -54,7 +63,7 @@ func (h *Hub) storedPipelines() (all []*storedPipeline, _ error) {
 		}
 
 		course := h.Settings.Get(settings.PipelineCourse + d.Name)
-		p := &storedPipeline{name: d.Name}
+		p := &storedPipeline{name: d.Name, readDefinition: definitions[key], readCourse: course}
 		p.course, err = settings.ParseCourse(d.Name, course)
 		if err != nil {
 			continue
