@@ -71,13 +71,21 @@ func (t *term) appendBooks(rows []eventlog.Row, c *commit) []eventlog.Row {
 	checkpoint := c.checkpoint // the host's goroutine may be reading the original
 	checkpoint.Events, checkpoint.UnusedSnapshots = c.numbers.numbering, c.unused
 	row := eventlog.Row{Topic: t.group.Topics.Checkpoints, Partition: book, Key: key, Value: recovery.AppendCheckpoint(nil, &checkpoint)}
-	if len(checkpoint.Remarks) > 0 {
-		row.SetHeader(recovery.RemarksHeader, checkpoint.Remarks)
-	}
-	if checkpoint.Zones != "" {
-		row.SetHeader(recovery.ZonesHeader, []byte(checkpoint.Zones))
+	if headers := headersOf(&checkpoint); len(headers) > 0 {
+		row.SetHeaders(headers)
 	}
 	return append(rows, row)
+}
+
+// headersOf returns the parts of a checkpoint that are not in the value of its record.
+func headersOf(c *recovery.Checkpoint) (headers []eventlog.Header) {
+	if len(c.Remarks) > 0 {
+		headers = append(headers, eventlog.Header{Key: recovery.RemarksHeader, Value: c.Remarks})
+	}
+	if c.Zones != "" {
+		headers = append(headers, eventlog.Header{Key: recovery.ZonesHeader, Value: []byte(c.Zones)})
+	}
+	return headers
 }
 
 // appendJournal encodes the journal entries of a commit.

@@ -26,7 +26,5 @@ func rowOf(r *Record) Row {
 // bytes is the most that the row takes in a batch.
 func (r *Row) bytes() int { return len(r.Key) + len(r.Value) + len(r.Headers) + recordOverhead }
 
-// SetHeader gives the row one header, in place of any others.
-func (r *Row) SetHeader(key string, value []byte) {
-	r.Headers = batch.AppendFields(nil, []Header{{Key: key, Value: value}})
-}
+// SetHeaders gives the row some headers, in place of any others.
+func (r *Row) SetHeaders(headers []Header) { r.Headers = batch.AppendFields(nil, headers) }

@@ -150,7 +150,14 @@ var (
 func (topic *sampleTopic) during(first, last stage) []sample {
 	all := slices.Clone(topic.samples)
 	for device := range topic.partitions {
-		all = append(all, sample{stage: closing, device: device, at: closingTime, v: 9000, s: "closing"})
+		// The closing sample repeats the last value, because the models do not know that HOLD ends during a gap.
+		final := sample{stage: closing, device: device, at: closingTime, s: "closing"}
+		for _, s := range topic.samples {
+			if s.device == device {
+				final.v = s.v
+			}
+		}
+		all = append(all, final)
 	}
 	return slices.DeleteFunc(all, func(s sample) bool { return s.stage < first || s.stage > last })
 }
