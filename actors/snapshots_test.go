@@ -319,6 +319,9 @@ func TestAPartitionGoesToTheNodeThatHasItsState(t *testing.T) {
 	s.Announce = func(m *peers.Member) { m.Full = m.Node == "a" }
 	s.Dirs = map[string]string{"a": dir}
 	s.StartTogether("a", "b")
+
+	// A node that stayed full would hand the partition back again and again.
+	h.check(s.Nodes["a"].SetFull(false))
 	h.node = s.Nodes["b"]
 	h.wantWhole()
 }
