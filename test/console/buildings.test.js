@@ -77,6 +77,8 @@ async function importReadings(page) {
   await follow(page, 'Devices');
   await follow(page, 'Import');
   await follow(page, 'Readings');
+  // The section before it also has a field for a file.
+  await page.locator('main [aria-current="page"]', { hasText: 'Readings' }).waitFor();
   await upload(page, 'readings.csv', ['Time;Device;Energy', ...rows]);
   await shows(region(page, 'Result'), /Imported 4,386 readings of 6 devices/);
   deepEqual(await page.locator('main .problem').allTextContents(), []);
