@@ -184,8 +184,9 @@ func usesNewerGlobals(s *script) bool {
 func sharesEventTime(s *script) bool {
 	keepsAll := s.definition.EnsureDefaults().OnOutOfOrder == "adjust"
 	showsTime := slices.ContainsFunc(s.queries, (*sql.Query).KeepsState) || s.calls("SYSTEM.TIMESTAMP")
+	sharesWatermark := s.hasNode(func(q *sql.Query) bool { return q.Timestamp != nil && len(q.Over) == 0 })
 
-	return (showsTime || !keepsAll) && s.hasNode(func(q *sql.Query) bool { return q.Timestamp != nil && len(q.Over) == 0 })
+	return sharesWatermark && (showsTime || !keepsAll)
 }
 
 func hasLists(s *script) bool {

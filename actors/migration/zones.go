@@ -81,7 +81,7 @@ func (h *Hub) changeZonesOf(p *storedPipeline, version string) change {
 	}
 }
 
-// usesChangedZone reports whether the rows of a script can depend on rules that an earlier version had otherwise.
+// usesChangedZone reports whether the rows of a script can depend on zone rules that have changed since a version.
 func (s *script) usesChangedZone(version string) bool {
 	return len(s.changedWindows(version)) > 0 || s.firstChangedTime(version) != windows.Never
 }
